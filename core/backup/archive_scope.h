@@ -42,6 +42,7 @@ struct ArchiveScope {
 [[nodiscard]] inline WriterState writer_state(const format::Heads& heads) {
   constexpr std::int64_t interval_ms_max = 50'000;  // the most that can be configured; older versions do not record it
   WriterState writer;
+  writer.file_error = heads.file_error();
   writer.interval_ms =
       heads.interval_ms() <= 0 ? interval_ms_max : std::min<std::int64_t>(heads.interval_ms(), interval_ms_max);
   for (const format::Heads::Head& head : heads.heads()) {

@@ -61,6 +61,7 @@ void ArchiveWriter::begin_stream() {
   if (stream_) watermarks_ = announced_watermarks_;
   stream_ = StreamName{settings_.node, run, settings_.nonce};
   highest_ = announced_highest_;
+  highest_early_.clear();
   head_writes_ = failures_ = 0;
   open_page(0);
 }
@@ -70,6 +71,7 @@ void ArchiveWriter::open_page(std::uint64_t number) {
   page.Clear();
   page.set_number(number);
   for (const auto& [shard, index] : highest_) add_head(*page.mutable_before(), shard, {index, 0});
+  for (const auto& [shard, index] : highest_early_) add_head(*page.mutable_early_before(), shard, {index, 0});
   head_.set_next_bundle(number * bundles_per_page);
 }
 
@@ -83,6 +85,8 @@ Job ArchiveWriter::put_slices(std::vector<Slice>& slices) {
   for (const Slice& slice : slices) {
     const std::uint64_t count = slice.range.is_gap ? 0 : slice.range.last - slice.range.first + 1;
     CHASQUI_ASSERT(std::cmp_equal(slice.segment.entries_size(), count), "a slice has the entries that it names");
+    CHASQUI_ASSERT(slice.is_early == slices.front().is_early && (!slice.is_early || layout_ == Layout::Bundles),
+                   "early entries have bundles of their own");
   }
   if (slices.empty()) co_return absl::OkStatus();
   if (layout_ == Layout::Segments) {
@@ -99,12 +103,15 @@ Job ArchiveWriter::put_slices(std::vector<Slice>& slices) {
   PutBundle put{stream_->bundle_path(number), {}, {}};
   put.table.set_number(number);
   for (const Slice& slice : slices) {
-    describe(slice, *put.table.add_extents());
+    describe(slice, slice.is_early ? *put.table.add_early_extents() : *put.table.add_extents());
     if (!slice.range.is_gap) put.segments.push_back(slice.segment.SerializeAsString());
   }
   CHASQUI_AWAIT(stored, lane_.perform(put));
   *head_.mutable_page()->add_tables() = std::move(stored.table);
-  for (const Slice& slice : slices) highest_[slice.shard] = std::max(highest_[slice.shard], slice.range.last);
+  for (const Slice& slice : slices) {
+    std::uint64_t& highest = (slice.is_early ? highest_early_ : highest_)[slice.shard];
+    highest = std::max(highest, slice.range.last);
+  }
   co_return absl::OkStatus();
 }
 
@@ -127,6 +134,7 @@ Job ArchiveWriter::close_page() {
 
 Job ArchiveWriter::put_head() {
   format::Heads heads;
+  heads.set_file_error(file_error_);
   heads.set_interval_ms(settings_.archive_interval.ns / 1'000'000);
   for (const auto& [shard, watermark] : watermarks_) add_head(heads, shard, watermark);
   if (layout_ == Layout::Segments) {

@@ -15,13 +15,14 @@
 
 namespace chasqui::backup {
 
-// Consecutive entries of a shard whose attachments are stored, or the record of a gap.
+// Consecutive entries of a shard, or the record of a gap.
 struct Slice {
   ShardId shard;
   SegmentName range;
   format::Segment segment;
   std::vector<FileRef> files;
   std::int64_t time_ms = 0;  // the watermark of its last entry
+  bool is_early = false;     // otherwise its attachments are stored
 };
 
 class ArchiveWriter {
@@ -35,6 +36,7 @@ class ArchiveWriter {
   Job put_slices(std::vector<Slice>& slices);
   // The archive must already reach the watermark's index.
   void set_watermark(ShardId shard, Watermark watermark) { watermarks_[shard] = watermark; }
+  void set_file_error(std::string error) { file_error_ = std::move(error); }
   // Announces what was stored, and adds it to the survey.
   Job put_head();
   void check_invariants() const;
@@ -55,7 +57,9 @@ class ArchiveWriter {
   std::map<ShardId, Watermark> watermarks_;
   std::optional<StreamName> stream_;
   format::StreamHead head_;
-  std::map<ShardId, std::uint64_t> highest_;  // in the bundles of this process
+  std::map<ShardId, std::uint64_t> highest_;        // in the bundles of this process
+  std::map<ShardId, std::uint64_t> highest_early_;  // in the early extents of this stream
+  std::string file_error_;
   // As of the last head that was stored. A new stream continues from these, because no head lists the later bundles.
   std::map<ShardId, Watermark> announced_watermarks_;
   std::map<ShardId, std::uint64_t> announced_highest_;

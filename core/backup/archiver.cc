@@ -118,6 +118,7 @@ void Archiver::record_outcome(LaneId id) {
   absl::Status& error = id == LaneId::Archive ? report_.archive_error : report_.snapshot_error;
   error = lane(id).take_outcome();
   if (!error.ok()) ++report_.failures;
+  if (id == LaneId::Snapshots) logs_.set_snapshot_file_error(snapshots_.file_error());
   ++version_;
 }
 

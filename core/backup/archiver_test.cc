@@ -383,5 +383,47 @@ TEST(Archiver, a_refused_head_delays_the_backup_only_briefly) {
   EXPECT_TRUE(cluster.has_whole_logs());
 }
 
+TEST(Archiver, text_is_archived_while_the_bucket_is_down_and_the_point_waits_for_the_file) {
+  for (const int outage : {12, 50}) {  // the longer one outlasts the logs
+    TestCluster cluster(2, 2);
+    cluster.settings.retained_intervals_max = 20;
+    cluster.settings.page_bytes = 30;
+    cluster.start(2);
+    cluster.rounds(3);
+    const std::int64_t before_ms = cluster.now.wall.ms;
+    cluster.append(0, std::string(32, 'h'));
+    for (int round = 0; round < outage; ++round) {
+      cluster.bucket_state = round % 2 == 0 ? FileState::Unreadable : FileState::Pending;
+      if (round == 4) cluster.start(1);
+      if (round == 8) cluster.leaders[0] = 2;
+      cluster.rounds(1);
+      EXPECT_TRUE(cluster.has_whole_logs(true)) << round;
+      EXPECT_EQ(cluster.point().time_ms, before_ms);
+      const std::set<Reason> reported = reasons(cluster.report(2).holdbacks(cluster.now.mono));
+      EXPECT_TRUE(reported.contains(Reason::UnreadableAttachment) || reported.contains(Reason::Gap)) << round;
+      EXPECT_FALSE(reported.contains(Reason::Destination));
+    }
+    EXPECT_EQ(cluster.point().holdbacks.front().detail, "the bucket is down");
+    cluster.bucket_state.reset();
+    cluster.rounds(3);
+    EXPECT_EQ(cluster.has_whole_logs(), outage == 12);
+    expect_current(cluster);
+  }
+}
+
+TEST(Archiver, waiting_entries_are_stored_once_and_again_if_they_are_lost) {
+  TestCluster cluster(1, 1);
+  cluster.rounds(3);
+  cluster.bucket_state = FileState::Unreadable;
+  cluster.append(0, std::string(32, 'h'));
+  cluster.rounds(2);
+  cluster.rounds(5, false);
+  ASSERT_EQ(cluster.inventory().shards[0].early_extents.size(), 2U);
+  cluster.lose(cluster.inventory().shards[0].early_extents.front().path);
+  EXPECT_FALSE(cluster.has_whole_logs(true));
+  cluster.rounds(4, false);
+  EXPECT_TRUE(cluster.has_whole_logs(true));
+}
+
 }  // namespace
 }  // namespace chasqui::backup::archiver_test

@@ -217,9 +217,11 @@ Job BundleSurvey::summarize(Walk& walk, std::uint64_t page, std::optional<format
   Summary summary;
   if (index) {
     summary.before = index->before();
+    summary.before->MergeFrom(index->early_before());
     for (format::BundleTable& table : *index->mutable_tables()) {
-      for (const auto& extent : table.extents())
-        is_needed = is_needed || walk.scope.needs(extent.shard(), extent.last());
+      const auto needs = [&](const auto& extent) { return walk.scope.needs(extent.shard(), extent.last()); };
+      is_needed =
+          is_needed || std::ranges::any_of(table.extents(), needs) || std::ranges::any_of(table.early_extents(), needs);
       const std::uint64_t number = table.number();
       if (number / bundles_per_page == page) tables[number] = std::move(table);
     }
@@ -256,13 +258,16 @@ void BundleSurvey::add_table(const Walk& walk, const format::BundleTable& table,
   const std::string path = walk.name.bundle_path(table.number());
   const bool is_present = summary.listing_version == 0 || walk.is_present(table.number());
   summary.presence[table.number()] = is_present;
-  for (const format::BundleTable::Extent& stored : table.extents()) {
-    if (!is_valid(stored)) continue;
+  for (int i = 0; i < table.extents_size() + table.early_extents_size(); ++i) {
+    const bool is_early = i >= table.extents_size();
+    const auto& stored = is_early ? table.early_extents(i - table.extents_size()) : table.extents(i);
+    if (!is_valid(stored) || (is_early && stored.is_gap())) continue;
     const ShardId shard(stored.shard());
     Extent& extent = summary.extents[shard].emplace_back();
     extent.first = extent.stored_first = stored.first();
     extent.last = stored.last();
     extent.is_gap = stored.is_gap();
+    extent.is_early = is_early;
     if (extent.is_gap) continue;
     extent.watermark = {stored.last(), stored.time_ms()};
     extent.fault = is_present ? walk.scope.recorded_fault(shard, path) : Fault{path, true};
@@ -327,9 +332,12 @@ void BundleSurvey::add_to(Inventory& inventory) const {
       for (const auto& [shard, extents] : summary.extents) {
         if (!inventory.cells.contains(shard)) inventory.unlisted_shards.insert(shard);
         if (shard.value() >= std::min(inventory.shards.size(), floors_.size())) continue;
-        for (const Extent& extent : extents) note_archived(shard.value(), extent.last);
-        std::ranges::copy_if(extents, std::back_inserter(inventory.shards[shard.value()].extents),
-                             [floor = floors_[shard.value()]](const Extent& extent) { return extent.last >= floor; });
+        ShardInventory& target = inventory.shards[shard.value()];
+        for (const Extent& extent : extents) {
+          if (!extent.is_early) note_archived(shard.value(), extent.last);
+          if (extent.last >= floors_[shard.value()])
+            (extent.is_early ? target.early_extents : target.extents).push_back(extent);
+        }
       }
     }
     if (!stream.head) continue;

@@ -52,6 +52,28 @@ const ShardSnapshot* ShardInventory::newest_intact_snapshot() const {
   return found == snapshots.rend() ? nullptr : &*found;
 }
 
+void ShardInventory::include_early_extents() {
+  for (const Extent& early : early_extents) {
+    if (early.fault || reach(early.first - 1) >= early.last) continue;
+    const auto leads_to = [&](const Extent& one) { return one.first <= early.first && one.last >= early.first - 1; };
+    const auto begins = [&](const ShardSnapshot& one) { return one.watermark.index >= early.first - 1; };
+    if (std::ranges::any_of(extents, leads_to) || std::ranges::any_of(snapshots, begins))
+      extents.insert(std::ranges::upper_bound(extents, early.first, {}, &Extent::first), early);
+  }
+}
+
+bool ShardInventory::is_early(std::uint64_t index) const {
+  const auto has = [index](const Extent& one) { return one.first <= index && index <= one.last; };
+  const auto has_with_files = [&](const Extent& one) { return !one.is_gap && !one.is_early && has(one); };
+  return std::ranges::any_of(early_extents, has) && std::ranges::none_of(extents, has_with_files);
+}
+
+std::uint64_t ShardInventory::early_end() const {
+  std::uint64_t end = 0;
+  for (const Extent& extent : early_extents) end = std::max(end, extent.last);
+  return end;
+}
+
 std::uint64_t ShardInventory::end() const {
   std::uint64_t end = archive_end();
   for (const ShardSnapshot& snapshot : snapshots) end = std::max(end, snapshot.watermark.index);
@@ -130,11 +152,15 @@ std::vector<ShardId> Inventory::shard_ids() const {
 }
 
 void merge_extents(std::vector<Extent>& extents) {
-  std::ranges::stable_sort(extents, {}, &Extent::first);
+  std::ranges::stable_sort(extents, {}, [](const Extent& one) { return std::pair(one.is_early, one.first); });
+  const auto can_join = [](const Extent& one, const Extent& next) {
+    return !one.is_gap && !next.is_gap && !one.fault && !next.fault && one.is_early == next.is_early &&
+           next.first - 1 <= one.last;
+  };
   std::vector<Extent> merged;
   for (Extent& extent : extents) {
     Extent* previous = merged.empty() ? nullptr : &merged.back();
-    if (previous == nullptr || !previous->is_readable() || !extent.is_readable() || extent.first - 1 > previous->last) {
+    if (previous == nullptr || !can_join(*previous, extent)) {
       merged.push_back(std::move(extent));
       continue;
     }

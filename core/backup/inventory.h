@@ -79,6 +79,8 @@ struct Extent {
   std::uint64_t last = 0;
   Watermark watermark;  // its index is at most `last`
   bool is_gap = false;  // the entries were dropped before they could be archived
+  // The entries were stored without waiting for their attachments, so they do not count for the recovery point.
+  bool is_early = false;
   std::optional<Fault> fault;
 
   // Where the entries from `stored_first` on are. That is above `first` only after merge_extents().
@@ -88,7 +90,7 @@ struct Extent {
   std::uint64_t size_bytes = 0;  // 0: the whole object, which is a segment of Layout::Segments
   std::vector<FileRef> files;    // known only for a bundle in an exhaustive survey
 
-  [[nodiscard]] bool is_readable() const { return !is_gap && !fault; }
+  [[nodiscard]] bool is_readable() const { return !is_gap && !is_early && !fault; }
 };
 
 struct IndexRange {
@@ -103,9 +105,15 @@ struct ShardInventory {
   std::vector<Watermark> watermarks;     // from the heads
   // The last entry that was archived or recorded as dropped, even if the surveyed snapshots are newer. 0: none was.
   std::uint64_t archived = 0;
-  std::uint64_t file_objects = 0;  // known only to a command or a verification
-  bool is_unused = false;          // no known cell has a shard with this number
+  std::uint64_t file_objects = 0;          // known only to a command or a verification
+  bool is_unused = false;                  // no known cell has a shard with this number
+  std::vector<Extent> early_extents = {};  // by first index
 
+  // For a restore: copies the intact early extents that continue the archive into `extents`.
+  void include_early_extents();
+  // Whether only an early extent has this entry, so that the destination may lack its attachments.
+  [[nodiscard]] bool is_early(std::uint64_t index) const;
+  [[nodiscard]] std::uint64_t early_end() const;  // the highest index of the early extents, or 0
   [[nodiscard]] const ShardSnapshot* newest_intact_snapshot() const;
   // The highest index that a snapshot, an extent or a watermark names.
   [[nodiscard]] std::uint64_t end() const;
@@ -133,6 +141,7 @@ struct WriterState {
   std::int64_t interval_ms = 0;
   std::map<ShardId, Watermark> watermarks;
   std::map<std::uint64_t, std::int64_t> members_since_ms = {};  // since when it has expected each node to take part
+  std::string file_error = {};                                  // why it cannot read attachments
 };
 
 struct Inventory {

@@ -34,6 +34,20 @@ void cut(Slice& slice, std::uint64_t index) {
   std::erase_if(slice.files, [index](const FileRef& file) { return file.stored_index >= index; });
 }
 
+// The parts of `ranges` that no intact extent covers. The extents are sorted by their first index.
+std::deque<IndexRange> without(const std::deque<IndexRange>& ranges, const std::vector<Extent>& extents) {
+  std::deque<IndexRange> rest;
+  for (IndexRange range : ranges) {
+    for (const Extent& extent : extents) {
+      if (extent.fault || extent.last < range.first || extent.first > range.last) continue;
+      if (extent.first > range.first) rest.push_back({range.first, extent.first - 1});
+      range.first = extent.last + 1;
+    }
+    if (range.first <= range.last) rest.push_back(range);
+  }
+  return rest;
+}
+
 }  // namespace
 
 Job LogArchiver::archive(const Inventory& inventory, const std::vector<ReplicaPosition>& replicas,
@@ -42,7 +56,7 @@ Job LogArchiver::archive(const Inventory& inventory, const std::vector<ReplicaPo
   for (const ReplicaPosition& replica : replicas) {
     const ShardInventory& shard = inventory.shards.at(replica.shard.value());
     // A confirmed leader knows of every entry that was committed before the survey.
-    if (replica.confirmation && replica.committed.value() < std::max(shard.end(), shard.archived))
+    if (replica.confirmation && replica.committed.value() < std::max({shard.end(), shard.archived, shard.early_end()}))
       contradiction_.Update(contradiction_in(replica.shard));
     if (contradiction_.ok() && !continued_.contains(replica.shard)) CHASQUI_AWAIT_JOB(check_continuity(shard, replica));
     if (!contradiction_.ok()) co_return contradiction_;
@@ -51,6 +65,7 @@ Job LogArchiver::archive(const Inventory& inventory, const std::vector<ReplicaPo
   }
 
   absent_now_.clear();
+  unreadable_now_.clear();
   std::vector<Slice> slices;
   std::uint64_t bytes = 0;
   for (auto work = works.begin(); work != works.end(); ++work) {
@@ -65,6 +80,9 @@ Job LogArchiver::archive(const Inventory& inventory, const std::vector<ReplicaPo
   }
   CHASQUI_AWAIT_JOB(store(works, slices));
   absent_since_ = absent_now_;
+  unreadable_ = unreadable_now_;
+  writer_.set_file_error(unreadable_.empty() ? snapshot_file_error_ : file_error_);
+  if (inventory.layout == Layout::Bundles) CHASQUI_AWAIT_JOB(store_early(inventory, works));
 
   for (const auto& [shard, work] : works) {
     const std::optional<Confirmation>& confirmation = work.replica.confirmation;
@@ -80,6 +98,9 @@ Job LogArchiver::check_continuity(const ShardInventory& shard, ReplicaPosition r
   const Extent* newest = nullptr;
   for (const Extent& extent : shard.extents) {
     if (extent.is_readable() && (newest == nullptr || extent.last > newest->last)) newest = &extent;
+  }
+  for (const Extent& extent : shard.early_extents) {
+    if (!extent.fault && (newest == nullptr || extent.last > newest->last)) newest = &extent;
   }
   if (newest != nullptr) {
     if (replica.applied.value() < newest->last) co_return absl::OkStatus();  // it is compared once it has caught up
@@ -157,11 +178,15 @@ Job LogArchiver::store(std::map<ShardId, Work>& works, std::vector<Slice>& slice
   std::set<ShardId> stalled;
   std::vector<Slice> ready;
   for (Slice& slice : slices) {
-    if (stalled.contains(slice.shard)) continue;
+    std::deque<IndexRange>& waiting = works.at(slice.shard).waiting;
+    if (stalled.contains(slice.shard)) {
+      waiting.push_back({slice.range.first, slice.range.last});
+      continue;
+    }
     const auto file = std::ranges::find_if(slice.files, [&](const FileRef& one) { return unstored.contains(one); });
     if (file != slice.files.end()) {
       stalled.insert(slice.shard);
-      works.at(slice.shard).ranges.clear();
+      waiting.push_back({file->stored_index, slice.range.last});
       cut(slice, file->stored_index);
     }
     if (slice.range.last < slice.range.first) continue;
@@ -169,12 +194,39 @@ Job LogArchiver::store(std::map<ShardId, Work>& works, std::vector<Slice>& slice
     ready.push_back(std::move(slice));
   }
   slices.clear();
+  for (const ShardId shard : stalled) {
+    Work& work = works.at(shard);
+    std::ranges::copy(std::exchange(work.ranges, {}), std::back_inserter(work.waiting));
+  }
   CHASQUI_AWAIT_JOB(writer_.put_slices(ready));
   for (const Slice& slice : ready) {
     Work& work = works.at(slice.shard);
     work.tail = std::max(work.tail, slice.range.last);
     if (slice.range.is_gap) ++gaps_;
   }
+  co_return absl::OkStatus();
+}
+
+Job LogArchiver::store_early(const Inventory& inventory, std::map<ShardId, Work>& works) {
+  std::vector<Slice> slices;
+  std::uint64_t bytes = 0;
+  for (auto work = works.begin(); work != works.end(); ++work) {
+    work->second.ranges = without(work->second.waiting, inventory.shards.at(work->first.value()).early_extents);
+    while (!work->second.ranges.empty()) {
+      std::vector<Slice> read;
+      CHASQUI_AWAIT_JOB(read_slice(work->second, read));
+      if (read.empty() || read.back().range.is_gap) continue;
+      Slice& slice = slices.emplace_back(std::move(read.back()));
+      slice.is_early = true;
+      slice.files.clear();
+      bytes += slice.segment.ByteSizeLong();
+      if (bytes < settings_.bundle_bytes) continue;
+      CHASQUI_AWAIT_JOB(writer_.put_slices(slices));
+      slices.clear();
+      bytes = 0;
+    }
+  }
+  CHASQUI_AWAIT_JOB(writer_.put_slices(slices));
   co_return absl::OkStatus();
 }
 
@@ -198,6 +250,9 @@ Job LogArchiver::put_files(const std::map<ShardId, Work>& works, const std::vect
   for (std::size_t i = 0; i < files.size(); ++i) {
     if (stored.files[i] == FileState::Stored) continue;
     unstored.insert(files[i]);
+    const bool is_retried = stored.files[i] == FileState::Pending && unreadable_.contains(files[i]);
+    if (stored.files[i] == FileState::Unreadable) file_error_ = stored.file_error;
+    if (stored.files[i] == FileState::Unreadable || is_retried) unreadable_now_.insert(files[i]);
     const auto absent = absent_since_.find(files[i]);
     if (absent != absent_since_.end()) {
       absent_now_.insert(*absent);
@@ -224,6 +279,7 @@ std::int64_t LogArchiver::time_of(const Slice& slice, const ReplicaPosition& rep
 
 void LogArchiver::check_invariants() const {
   CHASQUI_ASSERT(continued_.size() <= shard_ids_max, "each shard is compared once");
+  CHASQUI_ASSERT(unreadable_.empty() || !file_error_.empty(), "an unreadable file has a cause");
   for (const auto& [file, since] : absent_since_)
     CHASQUI_ASSERT(continued_.contains(file.shard) && since <= lane_.now().mono, "only archived shards wait for files");
 }

@@ -47,12 +47,15 @@ struct GetBundleTable {  // `table`, or DataLoss
   std::string path;
 };
 // Writes one object. `segments` has one element for each extent of the table that is not a gap. The result's `table`
-// has their offsets and sizes.
+// has their offsets and sizes. A table has either early extents or others.
 struct PutBundle {
   std::string path;
   format::BundleTable table;
   std::vector<std::string> segments;
 };
+[[nodiscard]] inline auto& extents_to_store(format::BundleTable& table) {
+  return table.early_extents().empty() ? *table.mutable_extents() : *table.mutable_early_extents();
+}
 struct GetSegment {  // `segment`: the entries from `stored_first` on, or DataLoss
   ShardId shard;
   Extent extent;
@@ -77,9 +80,11 @@ struct PutFiles {
   };
   std::vector<File> files;
 };
-enum class FileState : std::uint8_t { Stored, Pending, NotHere };
+// Unreadable: the server's disk or object store has failed, as `file_error` describes.
+enum class FileState : std::uint8_t { Stored, Pending, NotHere, Unreadable };
 
 // Writes a replica's rows, the files that the destination lacks and those in `damaged_paths`, and finally the manifest.
+// If it fails because an attachment is unreadable, it also sets `file_error`.
 struct PutSnapshot {
   NodeId node;
   ShardId shard;
@@ -116,6 +121,7 @@ struct Result {
   std::uint64_t log_first = 0;
   std::vector<LogEntry> entries = {};
   std::vector<FileState> files = {};
+  std::string file_error = {};
   std::uint64_t file_objects = 0;  // how many objects all attachments have
 };
 

@@ -95,8 +95,11 @@ void add_holdbacks(ShardId id, const ShardInventory& shard, std::int64_t late_be
   }
   const std::vector<IndexRange> missing = shard.missing_up_to(shard.end());
   if (missing.empty()) {
+    const IndexRange waiting =
+        shard.early_end() > shard.end() ? IndexRange{shard.end() + 1, shard.early_end()} : IndexRange();
     if (!latest || *latest < late_before_ms)
-      holdbacks.push_back({.reason = Reason::NotArchived, .shard = id, .time_ms = latest.value_or(0)});
+      holdbacks.push_back(
+          {.reason = Reason::NotArchived, .shard = id, .entries = waiting, .time_ms = latest.value_or(0)});
     return;
   }
   const IndexRange hole = missing.front();
@@ -141,6 +144,10 @@ RecoveryPoint recovery_point(const Inventory& inventory, WallTime now) {
     if (time_ms < late_before_ms && has_been_awaited(inventory, node, late_before_ms))
       point.holdbacks.push_back({.reason = Reason::AbsentNode, .node = node, .time_ms = time_ms});
   }
+  for (const auto& [node, writer] : inventory.writers) {
+    if (!writer.file_error.empty() && writer.time_ms >= late_before_ms && is_plausible(writer.time_ms, now))
+      point.holdbacks.push_back({.reason = Reason::UnreadableAttachment, .node = node, .detail = writer.file_error});
+  }
   for (const ShardId shard : inventory.shard_ids())
     add_holdbacks(shard, inventory.shards[shard.value()], late_before_ms, now, point.holdbacks);
   CHASQUI_ASSERT(!point.time_ms || *point.time_ms % 1'000 == 0, "the printed time is the computed one");
@@ -167,6 +174,11 @@ const ShardSnapshot* choose_snapshot(const ShardInventory& shard, std::int64_t t
   }
   if (later != nullptr) return later;
   return incomplete != nullptr ? incomplete : last_resort;
+}
+
+RaftIndex replay_limit(const ShardInventory& shard, const ShardSnapshot& snapshot, std::int64_t time_ms, WallTime now) {
+  const std::uint64_t reach = shard.reach(snapshot.watermark.index);
+  return RaftIndex(shard.is_early(reach + 1) && complete_until(shard, snapshot, now) >= time_ms ? reach : UINT64_MAX);
 }
 
 // An extent that was archived before the time belongs to the restore, whatever dates its entries have.

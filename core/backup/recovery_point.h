@@ -21,13 +21,14 @@ constexpr std::int64_t intervals_until_late = 4;
 // Something that keeps the recovery point from advancing, or that a restore would stumble over.
 struct Holdback {
   enum class Reason : std::uint8_t {
-    NoSnapshot,     // shard
-    Gap,            // shard, entries
-    MissingObject,  // shard, detail: the object
-    DamagedObject,  // shard, detail: the object
-    NotArchived,    // shard, time_ms: up to when it is archived, or 0
-    AbsentNode,     // node, time_ms: of its last round, or 0
-    Destination,    // detail: why the last round has failed. Only a server reports it.
+    NoSnapshot,            // shard
+    Gap,                   // shard, entries
+    MissingObject,         // shard, detail: the object
+    DamagedObject,         // shard, detail: the object
+    NotArchived,           // shard, time_ms: up to when it is archived, or 0; entries: those that wait for attachments
+    AbsentNode,            // node, time_ms: of its last round, or 0
+    Destination,           // detail: why the last round has failed. Only a server reports it.
+    UnreadableAttachment,  // node, detail: the error of its object store or disk
   } reason{};
   ShardId shard = {};
   std::uint64_t node = 0;
@@ -58,6 +59,11 @@ struct RecoveryPoint {
 // faulty only if no intact one reaches that time, so that the restore reports the fault.
 [[nodiscard]] const ShardSnapshot* choose_snapshot(const ShardInventory& shard, std::int64_t time_ms,
                                                    std::uint64_t below, WallTime now);
+
+// The last entry that a restore from `snapshot` to `time_ms` may apply. Early extents are used only beyond the time up
+// to which the shard is complete, so that a restore to a recovery point never lacks an attachment.
+[[nodiscard]] RaftIndex replay_limit(const ShardInventory& shard, const ShardSnapshot& snapshot, std::int64_t time_ms,
+                                     WallTime now);
 
 // Finds the last entry that a restore to a time applies. Log time can decrease after a wrong clock, so the first entry
 // that is dated too late does not end the restore. Pass it all entries that can be replayed, in order.

@@ -66,6 +66,7 @@ bool SnapshotKeeper::is_due(const Backup* newest) const {
 
 Job SnapshotKeeper::run() {
   CHASQUI_ASSERT(round_ != nullptr, "snapshots follow a successful archive round");
+  file_error_.clear();
   const std::vector<Backup>& backups = round_->inventory.backups;
   Backup backup = backups.empty() ? Backup() : backups.back();
   if (is_due(backups.empty() ? nullptr : &backups.back())) CHASQUI_AWAIT_JOB(start(backup));
@@ -143,6 +144,10 @@ Job SnapshotKeeper::add_snapshots(Backup& backup) {
     std::optional<PutSnapshot> put = plan_snapshot(backup.id, shard);
     if (!put) continue;
     Result stored = co_await lane_.perform(*put);
+    if (!stored.file_error.empty()) {
+      file_error_ = stored.file_error;
+      continue;
+    }
     // One damaged replica must not keep the other shards from their snapshots.
     if (!stored.status.ok() && !absl::IsDataLoss(stored.status)) co_return stored.status;
     first_error.Update(stored.status);

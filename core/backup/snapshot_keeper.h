@@ -32,6 +32,8 @@ class SnapshotKeeper {
   // After every successful round, also while run() is in progress.
   void observe(Now now, std::shared_ptr<const RoundResult> round);
   Job run();
+  // Why the last run() could not read an attachment, or empty.
+  [[nodiscard]] const std::string& file_error() const { return file_error_; }
   void check_invariants() const;
 
  private:
@@ -56,6 +58,7 @@ class SnapshotKeeper {
   // The ID and start of the last backup whose verification has ended, with either result. A new archive reuses the IDs.
   std::pair<std::uint64_t, std::int64_t> checked_backup_;
   MonoTime verify_at_;
+  std::string file_error_;
   FileWatch files_{settings_};
 };
 

@@ -232,8 +232,10 @@ Inventory Survey::inventory() const {
   segments_.add_to(inventory);
   bundles_.add_to(inventory);
   for (ShardInventory& shard : inventory.shards) {
-    std::ranges::stable_sort(shard.extents, {}, &Extent::first);
-    if (!options_.is_exhaustive) merge_extents(shard.extents);
+    for (std::vector<Extent>* extents : {&shard.extents, &shard.early_extents}) {
+      std::ranges::stable_sort(*extents, {}, &Extent::first);
+      if (!options_.is_exhaustive) merge_extents(*extents);
+    }
   }
   if (inventory.newest_complete() == nullptr) inventory.obsolete.clear();
   return inventory;

@@ -79,10 +79,11 @@ class TestCluster {
   [[nodiscard]] RecoveryPoint point() { return recovery_point(inventory(), now.wall); }
   [[nodiscard]] const Report& report(std::uint64_t node) { return processes.at(node).archiver->report(); }
   // Whether the first snapshot and the archive give each shard's whole log.
-  [[nodiscard]] bool has_whole_logs() {
-    const Inventory found = inventory();
+  [[nodiscard]] bool has_whole_logs(bool with_early_extents = false) {
+    Inventory found = inventory();
     for (const ShardId id : cells_.shards()) {
       const std::size_t shard = id.value();
+      if (with_early_extents) found.shards[shard].include_early_extents();
       const std::uint64_t base = found.shards[shard].snapshots.front().watermark.index;
       if (base + destination.entries_after(found.shards[shard], base).size() != logs[shard].size()) return false;
     }
@@ -101,6 +102,7 @@ class TestCluster {
   std::map<std::uint64_t, Process> processes;
   testing::MemoryDestination destination;
   bool is_reachable = true;
+  std::optional<FileState> bucket_state;  // of every upload, while the attachments' bucket fails or hangs
   int verifications = 0;
   std::function<void()> before_snapshot;
 
@@ -156,9 +158,11 @@ class TestCluster {
     } else if (const auto* files = std::get_if<PutFiles>(&operation)) {
       for (const PutFiles::File& file : files->files) {
         const bool is_absent = process.absent_files.contains(file.ref.hash) && !file.gives_up;
-        result.files.push_back(is_absent ? FileState::NotHere : FileState::Stored);
+        result.files.push_back(bucket_state.value_or(is_absent ? FileState::NotHere : FileState::Stored));
+        if (bucket_state == FileState::Unreadable) result.file_error = "the bucket is down";
       }
     } else if (const auto* snapshot = std::get_if<PutSnapshot>(&operation)) {
+      if (bucket_state) return {.status = absl::UnavailableError(""), .file_error = "the bucket is down"};
       if (before_snapshot) before_snapshot();
       state::Shard numbers;
       numbers.set_applied_index(logs[snapshot->shard.value()].size());

@@ -205,7 +205,7 @@ class MemoryDestination {
  private:
   absl::Status put_bundle(backup::PutBundle& bundle) {
     std::uint64_t position = 0;
-    for (auto& extent : *bundle.table.mutable_extents()) {
+    for (auto& extent : backup::extents_to_store(bundle.table)) {
       if (extent.is_gap()) continue;
       extent.set_offset(position);
       extent.set_size_bytes(1 + bundle.segments.at(position++).size());

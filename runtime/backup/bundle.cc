@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/backup/operations.h"
 #include "core/base/check.h"
 
 namespace chasqui::backup {
@@ -32,7 +33,7 @@ absl::StatusOr<format::BundleTable> put_bundle(const Repository& history, const 
                                                format::BundleTable table, const std::vector<std::string>& segments) {
   std::string object;
   auto segment = segments.begin();
-  for (format::BundleTable::Extent& extent : *table.mutable_extents()) {
+  for (format::BundleTable::Extent& extent : extents_to_store(table)) {
     if (extent.is_gap()) continue;
     CHASQUI_ASSERT(segment != segments.end(), "each extent with entries has a segment");
     extent.set_offset(object.size());

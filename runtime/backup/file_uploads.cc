@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "runtime/backup/writer.h"
+
 namespace chasqui::backup {
 
 Result FileUploads::put(const PutFiles& operation, const Upload& upload, std::chrono::nanoseconds patience) {
@@ -32,8 +34,15 @@ Result FileUploads::put(const PutFiles& operation, const Upload& upload, std::ch
     const auto found = uploads_.find(file.ref);
     const bool has_ended = found != uploads_.end() && found->second;
     const absl::Status status = has_ended ? *found->second : absl::OkStatus();
-    if (!absl::IsNotFound(status)) result.status.Update(status);
-    result.files.push_back(!has_ended ? FileState::Pending : status.ok() ? FileState::Stored : FileState::NotHere);
+    if (status.ok()) {
+      result.files.push_back(has_ended ? FileState::Stored : FileState::Pending);
+    } else if (is_unreadable_file(status)) {
+      result.files.push_back(FileState::Unreadable);
+      result.file_error = status.message().empty() ? status.ToString() : std::string(status.message());
+    } else {
+      result.files.push_back(FileState::NotHere);
+      if (!absl::IsNotFound(status)) result.status.Update(status);
+    }
     if (result.files.back() != FileState::Stored) stalled.insert(file.ref.shard);
   }
   // A success is remembered only while its entry waits behind another file. Later, a request for it means that the

@@ -43,12 +43,17 @@ std::string sentence(const std::vector<Holdback>& same) {
       return absl::StrCat(
           "the archive of ", shards,
           first.time_ms == 0 ? " is not known to be complete" : " is complete only until " + format_time(first.time_ms),
-          ". Check in `chasqui cluster status` that each shard has a leader that takes part in the backup");
+          first.entries.last != 0
+              ? ". Later messages are archived, but some of their attachments are not yet"
+              : ". Check in `chasqui cluster status` that each shard has a leader that takes part in the backup");
     case Reason::AbsentNode:
       return absl::StrCat(number_list("node", numbers, named_max), numbers.size() == 1 ? " has" : " have",
                           " not written to this backup destination",
                           first.time_ms == 0 ? "" : " since " + format_time(first.time_ms),
                           ". Every node must run, and have the same storage as its backup.destination");
+    case Reason::UnreadableAttachment:
+      return absl::StrCat("the recovery point waits for attachments that ", number_list("node", numbers, named_max),
+                          " cannot read: ", first.detail, ". The backup copies them as soon as they are readable");
     case Reason::Destination: break;
   }
   return "this node cannot use the backup destination: " + first.detail;
@@ -79,7 +84,8 @@ void add_json(const RecoveryPoint& point, boost::json::object& object) {
     if (listed.size() == listed_max) break;
     boost::json::object one{{"reason", reason_names.at(static_cast<std::size_t>(holdback.reason))}};
     if (is_of_shard(holdback.reason)) one["shard"] = holdback.shard.value();
-    if (holdback.reason == Reason::AbsentNode) one["node"] = holdback.node;
+    if (holdback.reason == Reason::AbsentNode || holdback.reason == Reason::UnreadableAttachment)
+      one["node"] = holdback.node;
     if (holdback.reason == Reason::Gap)
       one.insert({{"first", holdback.entries.first}, {"last", holdback.entries.last}});
     if (holdback.time_ms != 0) one["time"] = format_time(holdback.time_ms);

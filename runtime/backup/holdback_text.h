@@ -12,8 +12,9 @@
 namespace chasqui::backup {
 
 // Stable names, in the order of Holdback::Reason.
-constexpr std::array<const char*, 7> reason_names{"no_snapshot",  "gap",         "missing_object", "damaged_object",
-                                                  "not_archived", "absent_node", "destination"};
+constexpr std::array<const char*, 8> reason_names{
+    "no_snapshot",  "gap",         "missing_object", "damaged_object",
+    "not_archived", "absent_node", "destination",    "unreadable_attachment"};
 
 [[nodiscard]] std::string format_time(std::int64_t ms);
 

@@ -37,7 +37,7 @@ Result ServerOperations::perform(Operation operation) {
   if (std::holds_alternative<ConfirmReplicas>(operation)) return confirm_replicas();
   if (const auto* read = std::get_if<ReadLog>(&operation)) return read_log(*read);
   if (const auto* put = std::get_if<PutFiles>(&operation)) return put_files(*put);
-  if (const auto* put = std::get_if<PutSnapshot>(&operation)) return {put_snapshot(*put)};
+  if (const auto* put = std::get_if<PutSnapshot>(&operation)) return put_snapshot(*put);
   if (const auto* request = std::get_if<VerifyBackup>(&operation)) return verify(*request);
   if (const auto* request = std::get_if<PruneBackups>(&operation)) return {prune_backups(*request)};
   if (const auto* put = std::get_if<PutBundle>(&operation)) {
@@ -140,13 +140,13 @@ Result ServerOperations::put_files(const PutFiles& put) {
   return uploads_.put(put, upload, std::chrono::seconds(std::min(config_.backup_archive_interval_s, patience_s_max)));
 }
 
-absl::Status ServerOperations::put_snapshot(const PutSnapshot& put) {
+Result ServerOperations::put_snapshot(const PutSnapshot& put) {
   const Repository history = root_.unchecked_history(history_name());
   Writer writer(history, *server_.files, progress(true), true);
   absl::Status status = writer.write_snapshot(put.backup, server_.stores.at(put.node)->store(), put.shard, put.time_ms,
                                               put.damaged_paths);
   lost_files_ += writer.lost_files();
-  return status;
+  return {.status = status, .file_error = is_unreadable_file(status) ? std::string(status.message()) : ""};
 }
 
 // Files were read back when they were uploaded, so only their presence is checked here.

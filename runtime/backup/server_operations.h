@@ -50,7 +50,7 @@ class ServerOperations {
   [[nodiscard]] absl::StatusOr<Server::Replicas> read_replicas(bool confirms);
   [[nodiscard]] Result read_log(const ReadLog& read) const;
   [[nodiscard]] Result put_files(const PutFiles& put);
-  [[nodiscard]] absl::Status put_snapshot(const PutSnapshot& put);
+  [[nodiscard]] Result put_snapshot(const PutSnapshot& put);
   [[nodiscard]] Result verify(const VerifyBackup& verify);
   [[nodiscard]] absl::Status prune_backups(const PruneBackups& request);
   [[nodiscard]] std::string history_name() const;

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <thread>
 
+#include "absl/strings/cord.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/keys.h"
@@ -13,6 +14,15 @@
 #include "storage/format.h"
 
 namespace chasqui::backup {
+namespace {
+
+constexpr const char* unreadable_payload = "chasqui/backup-unreadable-file";
+
+}  // namespace
+
+bool is_unreadable_file(const absl::Status& status) {
+  return status.GetPayload(unreadable_payload).has_value();
+}
 
 absl::StatusOr<format::ShardManifest> scan_shard(const storage::RocksStore& store, ShardId shard, const RowSink& sink) {
   const auto snapshot = store.snapshot();
@@ -121,7 +131,7 @@ absl::Status Writer::write_file(const FileRef& file, const std::vector<std::stri
     const std::string part = absl::StrCat(name, ".", number);
     if (std::ranges::binary_search(existing, part)) continue;
     if (!reader.ok()) reader = open_file(file);
-    const absl::Status read = reader.ok() ? (*reader)->read(number * chunk_bytes, chunk_bytes, bytes) : reader.status();
+    absl::Status read = reader.ok() ? (*reader)->read(number * chunk_bytes, chunk_bytes, bytes) : reader.status();
     if (absl::IsNotFound(read) || absl::IsDataLoss(read)) {  // one lost file must not prevent all backups
       if (!records_loss) return absl::NotFoundError(read.message());
       ++lost_files_;
@@ -129,7 +139,10 @@ absl::Status Writer::write_file(const FileRef& file, const std::vector<std::stri
                    {{"file", absl::BytesToHexString(file.hash)}, {"error", std::string(read.message())}});
       return history_.put(folder + name + ".lost", "");
     }
-    CHASQUI_TRY(read);
+    if (!read.ok()) {
+      read.SetPayload(unreadable_payload, absl::Cord());
+      return read;
+    }
     CHASQUI_TRY(history_.put(folder + part, bytes));
     if (const absl::Status stored = verifies_files_ ? history_.get(folder + part).status() : absl::OkStatus();
         !stored.ok()) {

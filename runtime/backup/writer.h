@@ -23,6 +23,9 @@ namespace chasqui::backup {
                                       std::optional<std::int64_t> time_ms = std::nullopt,
                                       const std::function<absl::Status(const FileRef&)>& on_file = nullptr);
 
+// Whether a Writer has failed to read an attachment from the server's disk or object store.
+[[nodiscard]] bool is_unreadable_file(const absl::Status& status);
+
 // One job. Several threads may work on different shards.
 class Writer {
  public:

@@ -34,6 +34,7 @@ absl::StatusOr<Source> Source::open(Job& job, const backup::Repository& history,
     restorable = std::move(all);
   }
   source.inventory_ = std::move(restorable);
+  for (backup::ShardInventory& shard : source.inventory_.shards) shard.include_early_extents();
   if (source.inventory_.newest_complete() == nullptr)
     return absl::NotFoundError("the backup has been removed meanwhile");
   if (const std::set<ShardId>& unlisted = source.inventory_.unlisted_shards; !unlisted.empty()) {
@@ -183,10 +184,15 @@ absl::StatusOr<std::int64_t> Source::restore(NewStore& store, ShardId shard) con
     return std::min(point_.time_ms, backup::complete_until(archive(shard), snapshot, applied.value(), now().wall));
   };
   CHASQUI_ASSIGN(cut, find_cut(shard, RaftIndex(snapshot.watermark.index)));
+  cut = std::min(cut, backup::replay_limit(archive(shard), snapshot, point_.time_ms, now().wall));
   CHASQUI_ASSIGN(has_passed_cut, replay(store, shard, cut,
                                         [&](RaftIndex applied) { return complete_until(applied) == point_.time_ms; }));
-  const std::int64_t until_ms =
-      has_passed_cut ? point_.time_ms : complete_until(RaftIndex(store.numbers(shard).applied_index()));
+  const RaftIndex applied(store.numbers(shard).applied_index());
+  std::int64_t until_ms = has_passed_cut ? point_.time_ms : complete_until(applied);
+  // The attachments of early entries may be missing.
+  if (const RaftIndex reach(archive(shard).reach(snapshot.watermark.index));
+      applied > reach && archive(shard).is_early(reach.value() + 1))
+    until_ms = complete_until(reach);
   if (until_ms < point_.time_ms && known_damage_.contains(shard) && !job_->args.ignores_damage) {
     return absl::DataLossError(absl::StrCat("shard ", shard.value(), " can be restored only until ",
                                             format_time(until_ms),
@@ -271,7 +277,10 @@ absl::Status Source::copy_file(const backup::FileRef& file, const std::string& d
     });
   });
   if (status.ok()) return status;
-  if (!absl::IsNotFound(status)) CHASQUI_TRY(tolerate(status));
+  const bool is_awaited = backup::fault_of(status).is_missing && file.shard.value() < inventory_.shards.size() &&
+                          file.stored_index > archive(file.shard).base() &&
+                          archive(file.shard).is_early(file.stored_index);
+  if (!absl::IsNotFound(status) && !is_awaited) CHASQUI_TRY(tolerate(status));
   const std::string warning = absl::StrCat("the backup lacks the attachment ", absl::BytesToHexString(file.hash));
   job_->warn(warning);
   return absl::NotFoundError(warning);

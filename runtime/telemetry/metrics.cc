@@ -104,7 +104,7 @@ constexpr Figure all_figures[] = {
      "knows none."},
     {"chasqui_backup_holdbacks", MetricType::Gauge, "backup_holdbacks", 1, "reason",
      "Number of problems that hold back the recovery point, by reason: no_snapshot, gap, missing_object, "
-     "damaged_object, not_archived, absent_node or destination."},
+     "damaged_object, not_archived, absent_node, destination or unreadable_attachment."},
     {"chasqui_backup_bytes_total", MetricType::Counter, "backup_bytes", 1, "",
      "Bytes backed up or verified, before compression."},
     {"chasqui_backup_problems_total", MetricType::Counter, "backup_problems", 1, "kind",

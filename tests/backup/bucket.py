@@ -3,13 +3,15 @@
 
 import collections
 import contextlib
+import os
 import pathlib
 import random
+import shutil
 import threading
 import time
 
 from object_store import minio
-from pyharness.backup_site import backup_site
+from pyharness.backup_site import backup_site, objects, reasons, timestamp
 from pyharness.processes import running
 from pyharness.proxy import Proxy
 from pyharness.scenarios import main, manual_scenario, scenario
@@ -65,6 +67,45 @@ def bucket_trouble(site, outage_s: int = 8):
         assert not pathlib.Path(site.data(1), "downloads").exists()
         site.start_all()
         assert (site.read("beto"), site.intact_files()) == (["0", "1", "2"], ["0.bin", "1.bin", "2.bin"])
+
+
+@scenario
+def attachment_outage(site):
+    """The attachments' bucket fails before a file is archived. All text is in the shard of that file."""
+    site.shards = 1
+    site.archive_continuously()
+    with minio(site) as s3, Proxy(s3.removeprefix("http://"), http=True) as proxy:
+        site.extra_config += f'[media]\nobject_store = "http://{proxy.address}/media"\nobject_store_keys = "s3.keys"\ndirect_transfers = true\n'
+        site.start_with_users()
+        site.send("ana", "team", "before")
+        site.wait_until_healthy()
+        os.rename("backups", "unmounted")  # so that no round copies the file in time
+        site.send_file("waiting.bin", 100_000)
+        proxy.inject = lambda method, path: (503, "")
+        os.rename("unmounted", "backups")
+        began = timestamp()
+        site.send("ana", "team", "during")
+        expected = {"unreadable_attachment", "not_archived"}
+        wait_for("the cause is named", lambda: reasons(site.listed()) == reasons(site.reported(1)) == expected)
+        assert proxy.address in site.cluster(1, "status").stderr
+        site.restart(1)
+        point = site.listed()["recovery_point"]
+        assert point[:19] <= began[:19] and not objects("*/files/*/*") and site.backup("verify")["verified"]
+        shutil.copytree("backups", "meanwhile")
+        proxy.inject = lambda method, path: None
+        site.wait_until_healthy()
+        assert site.states() == ["verified"]
+        site.destroy()
+
+    site.extra_config = ""
+    assert "warnings" not in site.restore()
+    assert site.intact_files() == ["waiting.bin"]
+    site.source = ("--from", "meanwhile")
+    earlier = site.backup("restore", "--data-dir", "earlier", "--at", point)
+    assert earlier["complete_until"] == point and "lacks the attachment" not in str(earlier), earlier
+    result = site.restore()
+    assert result["complete_until"] == point and "lacks the attachment" in str(result["warnings"]), result
+    assert site.read("beto") == ["before", "during"]
 
 
 @scenario
