@@ -23,17 +23,17 @@ class FuzzedDestination final : public Destination {
       objects_.insert(named);
     }
   }
-  absl::StatusOr<std::string> get(const std::string& name) override {
+  absl::StatusOr<std::string> get(const std::string& name, const std::string& /*required*/) override {
     if (!objects_.contains(name)) return absl::NotFoundError(name);
     return seal(name, objects_.at(name), Key());
   }
   // Every extent of a bundle is the segment of shard 0 that begins at entry `offset`.
-  absl::StatusOr<std::string> get_range(const std::string& name, std::uint64_t offset,
-                                        std::uint64_t /*bytes*/) override {
+  absl::StatusOr<std::string> get_range(const std::string& name, std::uint64_t offset, std::uint64_t /*bytes*/,
+                                        const std::string& /*required*/) override {
     if (!objects_.contains(name)) return absl::NotFoundError(name);
     return seal(absl::StrCat(name, "#0-", offset), objects_.at(name), Key());
   }
-  absl::StatusOr<std::vector<std::string>> list(const std::string& folder) override {
+  absl::StatusOr<std::vector<std::string>> list(const std::string& folder, const std::string& /*required*/) override {
     std::vector<std::string> names;
     for (const auto& [name, content] : objects_) {
       if (name.starts_with(folder)) names.push_back(name.substr(folder.size()));
@@ -41,9 +41,11 @@ class FuzzedDestination final : public Destination {
     return names;
   }
   absl::Status put(const std::string& name, const std::string& /*bytes*/, const std::string& /*required*/) override {
-    return remove(name);
+    return remove(name, "");
   }
-  absl::Status remove(const std::string& name) override { return absl::PermissionDeniedError(name); }
+  absl::Status remove(const std::string& name, const std::string& /*required*/) override {
+    return absl::PermissionDeniedError(name);
+  }
 
  private:
   std::map<std::string, std::string> objects_;

@@ -90,7 +90,7 @@ void ContinuousBackup::follow_archiver() {
     std::optional<Operation> taken = archiver_.take_operation(lane);
     if (!taken) continue;
     const auto perform = [this, lane, operation = std::make_shared<Operation>(*std::move(taken))] {
-      const auto result = std::make_shared<Result>(operations_.perform(std::move(*operation)));
+      const auto result = std::make_shared<Result>(operations_.perform(lane, std::move(*operation)));
       (void)archiver_thread_.submit([this, lane, result] {  // it fails only when the process stops
         const bool was_archiving = archiver_.is_archiving();
         archiver_.finish(now(), lane, std::move(*result));

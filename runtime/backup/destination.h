@@ -1,4 +1,7 @@
 // A directory or an S3 bucket as a store of small, whole objects. Thread-safe; every call may block.
+//
+// `required` names an object that the right destination always has, or is empty. Without that object, the destination
+// is away, like a bare mount point. A call then returns Unavailable instead of reporting that something is missing.
 #pragma once
 
 #include <cstdint>
@@ -29,16 +32,21 @@ class Destination {
   static absl::StatusOr<std::shared_ptr<Destination>> open(const Location& location);
   virtual ~Destination() = default;
 
-  // Atomic and durable. A directory refuses the write unless it has the object `required`, so that nothing is written
-  // to a bare mount point.
+  // Atomic and durable.
   virtual absl::Status put(const std::string& name, const std::string& bytes, const std::string& required) = 0;
-  virtual absl::StatusOr<std::string> get(const std::string& name) = 0;  // NotFound if it is missing
+  virtual absl::StatusOr<std::string> get(const std::string& name,
+                                          const std::string& required) = 0;  // NotFound if it is missing
   // Likewise. DataLoss if the object ends earlier.
-  virtual absl::StatusOr<std::string> get_range(const std::string& name, std::uint64_t offset, std::uint64_t bytes) = 0;
+  virtual absl::StatusOr<std::string> get_range(const std::string& name, std::uint64_t offset, std::uint64_t bytes,
+                                                const std::string& required) = 0;
   // The sorted names in `folder` and its subfolders, relative to it. `folder` ends with '/'.
-  virtual absl::StatusOr<std::vector<std::string>> list(const std::string& folder) = 0;
-  virtual absl::Status remove(const std::string& name) = 0;
+  virtual absl::StatusOr<std::vector<std::string>> list(const std::string& folder, const std::string& required) = 0;
+  virtual absl::Status remove(const std::string& name, const std::string& required) = 0;
   virtual void cancel() {}  // makes calls that wait for the network return
+
+ protected:
+  // DataLoss if no object of a backup can have this range.
+  [[nodiscard]] static absl::Status check_range(const std::string& name, std::uint64_t offset, std::uint64_t bytes);
 };
 
 // Keeps a copy of each snapshot chunk and archive object that is read from `remote` in `directory`. A restore then

@@ -91,8 +91,11 @@ absl::Status read_file_parts(const Repository& history, const FileRef& file,
   const std::string path = files_folder(file.shard) + history.file_name(file);
   for (std::uint64_t part = 0; part < parts_of(file); ++part) {
     const absl::StatusOr<std::string> bytes = history.get(absl::StrCat(path, ".", part));
-    if (absl::IsDataLoss(bytes.status()) && history.get(path + ".lost").ok())
-      return absl::NotFoundError("the server did not have it");
+    if (absl::IsDataLoss(bytes.status())) {
+      absl::Status lost = history.get(path + ".lost").status();
+      if (lost.ok()) return absl::NotFoundError("the server did not have it");
+      if (!absl::IsDataLoss(lost)) return lost;
+    }
     CHASQUI_TRY(bytes.status());
     CHASQUI_TRY(sink(*bytes));
   }

@@ -55,7 +55,7 @@ absl::StatusOr<Repository> Repository::open_history(const std::string& name) con
 }
 
 Repository Repository::unmarked_history(const std::string& name) const {
-  Repository history = unchecked_history(name);
+  Repository history = folder(name);
   history.layout_ = Layout::Bundles;
   return history;
 }
@@ -97,8 +97,8 @@ absl::Status Repository::put_raw(const std::string& path, const std::string& byt
 
 absl::StatusOr<std::string> Repository::get_raw(const std::string& path, std::uint64_t offset,
                                                 std::uint64_t bytes) const {
-  absl::StatusOr<std::string> object =
-      bytes == 0 ? destination_->get(prefix_ + path) : destination_->get_range(prefix_ + path, offset, bytes);
+  absl::StatusOr<std::string> object = bytes == 0 ? destination_->get(prefix_ + path, marker_)
+                                                  : destination_->get_range(prefix_ + path, offset, bytes, marker_);
   if (absl::IsNotFound(object.status())) return damaged({path, true});
   if (absl::IsDataLoss(object.status())) return damaged({path, false});
   return object;

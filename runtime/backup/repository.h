@@ -57,9 +57,11 @@ class Repository {
     return message;
   }
   [[nodiscard]] absl::StatusOr<std::vector<std::string>> list(const std::string& folder) const {
-    return destination_->list(prefix_ + folder);
+    return destination_->list(prefix_ + folder, marker_);
   }
-  [[nodiscard]] absl::Status remove(const std::string& path) const { return destination_->remove(prefix_ + path); }
+  [[nodiscard]] absl::Status remove(const std::string& path) const {
+    return destination_->remove(prefix_ + path, marker_);
+  }
   void cancel() const { destination_->cancel(); }
 
   // For objects that consist of several sealed parts. A part's name is the object's path and `suffix`.

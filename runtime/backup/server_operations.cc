@@ -28,7 +28,18 @@ ServerOperations::ServerOperations(const Config& config, Repository root, const 
       throttle_(config.backup_bytes_per_s),
       binding_(std::move(binding)) {}
 
-Result ServerOperations::perform(Operation operation) {
+// Without the history's marker, every operation fails, except the listing with which the guard looks for its remains.
+Result ServerOperations::perform(LaneId lane, Operation operation) {
+  if (lane == LaneId::Archive && !has_marker_ && std::holds_alternative<ListObjects>(operation))
+    return perform_on_objects(root_.unmarked_history(history_name()), operation).value();
+  const bool is_about_marker =
+      std::holds_alternative<OpenHistory>(operation) || std::holds_alternative<PutHistoryMarker>(operation);
+  Result result = dispatch(std::move(operation));
+  if (lane == LaneId::Archive && is_about_marker) has_marker_ = result.status.ok();
+  return result;
+}
+
+Result ServerOperations::dispatch(Operation operation) {
   if (throttle_.cancelled()) return {stopping()};
   if (const auto* open = std::get_if<OpenHistory>(&operation)) return open_history(open->name);
   if (const auto* put = std::get_if<PutHistoryMarker>(&operation))

@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 
+#include "core/backup/archiver.h"
 #include "runtime/backup/file_uploads.h"
 #include "runtime/backup/reader.h"
 #include "runtime/base/io_throttle.h"
@@ -34,7 +35,7 @@ class ServerOperations {
  public:
   ServerOperations(const Config& config, Repository root, const Server& server, format::Binding binding);
 
-  [[nodiscard]] Result perform(Operation operation);
+  [[nodiscard]] Result perform(LaneId lane, Operation operation);
   // The core nodes have stopped at these positions.
   void set_final_replicas(Server::Replicas replicas);
   void cancel();
@@ -44,6 +45,7 @@ class ServerOperations {
   [[nodiscard]] std::uint64_t lost_files() const { return lost_files_; }
 
  private:
+  [[nodiscard]] Result dispatch(Operation operation);
   [[nodiscard]] Result open_history(const std::string& name);
   [[nodiscard]] absl::Status remember_history();
   [[nodiscard]] Result confirm_replicas();
@@ -60,6 +62,7 @@ class ServerOperations {
   const Repository root_;
   const Server& server_;
   IoThrottle throttle_;
+  bool has_marker_ = false;               // as the archive lane has last seen it
   std::set<std::string> intact_objects_;  // the snapshot lane
   std::atomic<std::uint64_t> bytes_{0};
   std::atomic<std::uint64_t> lost_files_{0};

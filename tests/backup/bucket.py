@@ -44,6 +44,11 @@ def bucket_trouble(site, outage_s: int = 8):
         proxy.inject = lambda method, path: (200, "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>")
         assert "continuation tokens" in site.backup("list", code=1)["error"]
 
+        # A gateway loses its store in the middle of a verification.
+        is_away = threading.Event()
+        proxy.inject = lambda method, path: (is_away.is_set() or "/files/" in path) and (is_away.set() or (404, ""))
+        assert "HTTP 404" in site.backup("verify", code=1)["error"]
+
         # The restore is killed when it has come to the attachments.
         restore = ("restore", "--data-dir", site.data(1))
         reached_files = threading.Event()

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Tests of creating, verifying and pruning the backups in a destination."""
 
+import json
 import os
 import pathlib
 import signal
 import subprocess
+import threading
 
 from pyharness.backup_site import backup_site, objects, reasons
 from pyharness.deployment import PASSWORD, flip_bit
@@ -76,6 +78,49 @@ def damage(site):
     objects("*/rows/2/*")[0].unlink()  # the older snapshot and the archive replace it
     assert site.restore("--ignore-damage")["warnings"]
     assert site.intact_files() == ["early.bin", "late.bin"]
+
+
+@scenario
+def flickering_mount(site):
+    """The destination becomes a bare mount point many times a second, while the commands read it."""
+    site.archive_continuously()
+    site.start_with_users()
+    for number in range(3):
+        site.send_file(f"{number}.bin")
+    site.wait_for_archive()
+    site.destroy()
+    point = site.listed()["recovery_point"]
+    os.rename("backups", "storage")
+    os.mkdir("bare")
+    is_over = threading.Event()
+
+    def flicker():
+        while not is_over.is_set():
+            for target, seconds in (("bare", 0.0005), ("storage", 0.002)):
+                os.symlink(target, "next")
+                os.rename("next", "backups")
+                is_over.wait(seconds)
+
+    def finds_the_backup(*command):
+        """A command that starts at the wrong moment sees an empty destination."""
+        result = json.loads(site.run("chasqui", "backup", *command, "--json", *site.source, code=None).stdout)
+        if result.get("histories") == [] or "contains no backup" in result.get("error", ""):
+            return False
+        assert "error" not in result and "warnings" not in result, result
+        assert command[0] == "prune" or result.get("histories", [result])[0]["recovery_point"] == point, result
+        return True
+
+    os.symlink("storage", "backups")
+    thread = threading.Thread(target=flicker)
+    thread.start()
+    try:
+        for number in range(3):
+            for command in (("verify",), ("list",), ("prune", "--keep-days", 0), ("restore", "--data-dir", f"new-{number}")):
+                wait_for(f"{command[0]} finds the backup", lambda: finds_the_backup(*command))
+    finally:
+        is_over.set()
+        thread.join()
+    assert not os.listdir("bare") and not objects("*/catalog/damage")
 
 
 @scenario
