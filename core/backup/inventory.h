@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -34,6 +35,14 @@ struct FileRef {
 
   [[nodiscard]] static std::optional<FileRef> of(const Row& row);
 };
+
+constexpr std::uint64_t file_part_bytes = 4 << 20;
+// The number of objects that hold a file.
+[[nodiscard]] inline std::uint64_t parts_of(const FileRef& file) {
+  return file.size_bytes / file_part_bytes + (file.size_bytes % file_part_bytes == 0 ? 0 : 1);
+}
+// Returns the name of a file's objects without their suffix. It is a pure function that depends on the backup's key.
+using FileNamer = std::function<std::string(const FileRef&)>;
 
 // The files that an entry stores.
 [[nodiscard]] std::vector<FileRef> files_of_entry(ShardId shard, RaftIndex index, const format::Segment::Entry& entry);

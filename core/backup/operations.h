@@ -92,20 +92,45 @@ struct PutSnapshot {
   std::int64_t time_ms = 0;  // for the manifest
   std::vector<std::string> damaged_paths;
 };
-// Checks that the backup and the archive behind it are present, reads the bundles that it has not read yet, and records
-// its findings in the destination. DataLoss if a restore would fail. It sets `file_objects` in both cases.
-struct VerifyBackup {
-  std::uint64_t backup = 0;
-  bool reads_rows = false;
+
+struct CheckHistory {};  // fails unless the destination shows the history's marker now
+struct RemoveObject {
+  std::string path;
 };
+struct ReadSnapshot {  // `files`: those that its rows reference
+  std::uint64_t backup = 0;
+  ShardId shard;
+  bool checks_rows = false;  // otherwise only the rows of the files are read
+};
+struct ReadArchiveObject {  // `parts`: one for each extent, with the files of its entries. `fault` is that of the
+                            // table.
+  std::string path;
+  std::vector<GetSegment> extents;
+};
+struct ReadFile {  // checks the hash, or sets `is_lost` if the backup records that the server did not have the file
+  FileRef file;
+};
+// Reads and checks objects, possibly in parallel. `readings` has one element for each, and damage is not a failure.
+struct ReadObjects {
+  using Read = std::variant<ListObjects, ReadSnapshot, ReadArchiveObject, ReadFile>;
+  std::vector<Read> reads;
+};
+struct Reading {
+  std::optional<Fault> fault;
+  std::vector<std::string> names;
+  std::vector<FileRef> files;
+  std::vector<Reading> parts;
+  bool is_lost = false;
+};
+
 struct PruneBackups {  // removes the backups below `oldest`, and what only they need
   std::uint64_t oldest = 0;
   std::uint64_t verified = 0;  // the backup whose verification has led to this
 };
 
-using Operation =
-    std::variant<OpenHistory, PutHistoryMarker, RememberHistory, ListObjects, GetObjects, PutObject, GetBundleTable,
-                 PutBundle, GetSegment, ConfirmReplicas, ReadLog, PutFiles, PutSnapshot, VerifyBackup, PruneBackups>;
+using Operation = std::variant<OpenHistory, PutHistoryMarker, RememberHistory, ListObjects, GetObjects, PutObject,
+                               GetBundleTable, PutBundle, GetSegment, ConfirmReplicas, ReadLog, PutFiles, PutSnapshot,
+                               CheckHistory, RemoveObject, ReadObjects, PruneBackups>;
 
 // Each operation names the members that it sets.
 struct Result {
@@ -122,7 +147,7 @@ struct Result {
   std::vector<LogEntry> entries = {};
   std::vector<FileState> files = {};
   std::string file_error = {};
-  std::uint64_t file_objects = 0;  // how many objects all attachments have
+  std::vector<Reading> readings = {};
 };
 
 using Job = api::Task<absl::Status>;

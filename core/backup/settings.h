@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/backup/inventory.h"
 #include "core/base/now.h"
 #include "core/node_watch.h"
 
@@ -16,6 +17,8 @@ struct Settings {
   std::string cluster;
   ShardCount shards;
   std::uint64_t nonce = 0;  // random for each start
+
+  FileNamer file_name;
 
   Duration archive_interval = seconds(15);
   Duration snapshot_interval = seconds(86'400);

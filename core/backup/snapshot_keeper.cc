@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "core/backup/verifier.h"
+
 namespace chasqui::backup {
 namespace {
 
@@ -72,7 +74,10 @@ Job SnapshotKeeper::run() {
   if (is_due(backups.empty() ? nullptr : &backups.back())) CHASQUI_AWAIT_JOB(start(backup));
   if (backup.id != 0 && !backup.is_complete) CHASQUI_AWAIT_JOB(add_snapshots(backup));
   if (!backup.is_complete || !is_coordinator()) co_return absl::OkStatus();
-  if (identity_of(backup) != checked_backup_ || lane_.now().mono >= verify_at_)
+  // Another process's finding is checked before it leads to a whole new backup.
+  const std::string record = round_->inventory.damage.SerializeAsString();
+  const bool has_new_finding = !record.empty() && record != checked_record_;
+  if (has_new_finding || identity_of(backup) != checked_backup_ || lane_.now().mono >= verify_at_)
     CHASQUI_AWAIT_JOB(verify_and_prune(backup));
   CHASQUI_AWAIT_JOB(files_.update(lane_));
   if (files_.take_loss()) verify_at_ = lane_.now().mono;
@@ -191,15 +196,25 @@ Job SnapshotKeeper::complete(Backup& backup) {
 
 Job SnapshotKeeper::verify_and_prune(Backup backup) {
   CHASQUI_ASSERT(backup.is_complete, "only a complete backup is verified");
-  VerifyBackup verify{backup.id, !backup.is_verified};
-  Result verified = co_await lane_.perform(verify);
-  if (!verified.status.ok() && !absl::IsDataLoss(verified.status)) co_return verified.status;
-  files_.set_object_count(verified.file_objects);
-  if (verified.status.ok() && !backup.is_verified) {
+  // Files were read back when they were uploaded, so only their presence is checked here.
+  Verifier verifier(
+      lane_, {{round_->inventory.layout, settings_.file_name}, backup.id, !backup.is_verified, false, intact_objects_});
+  CHASQUI_AWAIT_JOB(verifier.run());
+  const Findings& found = verifier.findings();
+  intact_objects_ = verifier.intact_objects();
+  checked_record_ = found.record.SerializeAsString();
+  files_.set_object_count(found.file_objects);
+  absl::Status verdict;
+  if (!found.fatal.empty()) {
+    const Fault& fault = found.fatal.front();
+    verdict = absl::DataLossError("the backup file " + fault.path +
+                                  (fault.is_missing ? " is missing" : " is truncated or altered"));
+  }
+  if (verdict.ok() && !backup.is_verified) {
     PutObject put{marker_path(backup.id, "verified"), backup.marker().SerializeAsString()};
     CHASQUI_AWAIT(stored, lane_.perform(put));
   }
-  if (verified.status.ok() && (identity_of(backup) != checked_backup_ || !backup.is_verified)) {
+  if (verdict.ok() && (identity_of(backup) != checked_backup_ || !backup.is_verified)) {
     std::vector<Backup> backups = round_->inventory.backups;
     std::erase_if(backups, [&](const Backup& other) { return other.id >= backup.id; });
     backups.emplace_back(backup).is_verified = true;
@@ -207,11 +222,15 @@ Job SnapshotKeeper::verify_and_prune(Backup backup) {
     CHASQUI_ASSERT(prune.oldest <= backup.id, "the newest verified backup is never pruned");
     Result pruned = co_await lane_.perform(prune);
     if (!pruned.status.ok() && !absl::IsDataLoss(pruned.status)) co_return pruned.status;
-    verified.status = pruned.status;  // the oldest backup to keep is damaged; a later one takes its place
+    verdict = pruned.status;  // the oldest backup to keep is damaged; a later one takes its place
   }
   checked_backup_ = identity_of(backup);
   verify_at_ = lane_.now().mono + settings_.verify_interval;
-  co_return verified.status;
+  if (!found.recorded.ok()) {
+    verify_at_ = lane_.now().mono;
+    co_return found.recorded;
+  }
+  co_return verdict;
 }
 
 void SnapshotKeeper::check_invariants() const {

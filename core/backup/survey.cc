@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/backup/damage_record.h"
 #include "core/base/bounds.h"
 #include "core/base/levels.h"
 
@@ -78,9 +79,10 @@ Job Survey::read_catalog(Lane& lane) {
   catalog_ = std::move(listed.names);
   damage_.Clear();
   if (!std::ranges::binary_search(catalog_, "damage")) co_return absl::OkStatus();
-  std::vector<std::string> paths(1, damage_path);
-  CHASQUI_AWAIT(got, lane.get(paths));
-  if (!got.contents[0].ok() || !damage_.ParseFromString(*got.contents[0])) damage_.Clear();
+  CHASQUI_AWAIT_JOB(read_damage_record(lane, damage_));
+  // A server leaves this to its verification, because it would cost requests in every round.
+  if (options_.is_exhaustive && !options_.ignores_recorded_damage)
+    CHASQUI_AWAIT_JOB(drop_returned_objects(lane, damage_));
   co_return absl::OkStatus();
 }
 

@@ -31,6 +31,7 @@ class TestCluster {
   TestCluster(std::uint64_t process_count, std::uint32_t shard_count)
       : logs(shard_count), cells_(ShardCount{shard_count}) {
     settings.cluster = "test";
+    settings.file_name = &testing::MemoryDestination::file_name;
     settings.shards = {shard_count};
     for (std::uint32_t shard = 0; shard < shard_count; ++shard) leaders.push_back(shard % process_count + 1);
     for (std::uint64_t node = 1; node <= process_count; ++node) start(node);
@@ -47,7 +48,11 @@ class TestCluster {
   void append(std::uint32_t shard, const std::string& file_hash = "") {
     log::Entry entry;
     entry.set_log_time_ms(now.wall.ms);
-    if (!file_hash.empty()) entry.add_commands()->mutable_store_blob()->set_hash(file_hash);
+    if (!file_hash.empty()) {
+      log::StoreBlob& blob = *entry.add_commands()->mutable_store_blob();
+      blob.set_hash(file_hash);
+      blob.set_size_bytes(1);
+    }
     logs[shard].push_back({RaftTerm(1), EntryType::Command, std::make_shared<std::string>(entry.SerializeAsString())});
   }
   void append_to_all() {
@@ -103,7 +108,7 @@ class TestCluster {
   testing::MemoryDestination destination;
   bool is_reachable = true;
   std::optional<FileState> bucket_state;  // of every upload, while the attachments' bucket fails or hangs
-  int verifications = 0;
+  int verifications = 0;                  // each pass counts
   std::function<void()> before_snapshot;
 
  private:
@@ -145,6 +150,7 @@ class TestCluster {
   Result perform(std::uint64_t node, Process& process, Operation& operation) {
     Result result;
     if (!is_reachable) return {absl::UnavailableError("it is down")};
+    if (std::holds_alternative<CheckHistory>(operation)) ++verifications;
     if (std::optional<Result> done = destination.perform(operation)) return *done;
     if (std::holds_alternative<RememberHistory>(operation)) {
       process.expected_history = history_name(HistoryEpoch(1), settings.cluster);
@@ -159,6 +165,7 @@ class TestCluster {
       for (const PutFiles::File& file : files->files) {
         const bool is_absent = process.absent_files.contains(file.ref.hash) && !file.gives_up;
         result.files.push_back(bucket_state.value_or(is_absent ? FileState::NotHere : FileState::Stored));
+        if (result.files.back() == FileState::Stored) destination.put_file(file.ref);
         if (bucket_state == FileState::Unreadable) result.file_error = "the bucket is down";
       }
     } else if (const auto* snapshot = std::get_if<PutSnapshot>(&operation)) {
@@ -168,10 +175,6 @@ class TestCluster {
       numbers.set_applied_index(logs[snapshot->shard.value()].size());
       numbers.set_log_time_ms(now.wall.ms);
       result.status = destination.put_snapshot(*snapshot, numbers, std::to_string(destination.writes), {});
-    } else if (const auto* verify = std::get_if<VerifyBackup>(&operation)) {
-      ++verifications;
-      result.status = destination.verify(verify->backup);
-      result.file_objects = destination.list(all_files_folder).size();
     } else {
       destination.prune(std::get<PruneBackups>(operation).oldest);
     }

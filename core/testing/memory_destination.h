@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "core/backup/recovery_point.h"
 #include "core/backup/survey.h"
 
@@ -27,9 +29,16 @@ class MemoryDestination {
   std::map<std::string, std::uint64_t> versions;  // how often each path was written
   std::uint64_t head_versions_max = UINT64_MAX;   // further writes to a stream's head are refused
 
+  [[nodiscard]] static std::string file_name(const backup::FileRef& file) {
+    return absl::StrCat(file.stored_index, "-", absl::BytesToHexString(file.hash));
+  }
+  [[nodiscard]] static std::string file_path(const backup::FileRef& file, const std::string& suffix) {
+    return absl::StrCat(backup::files_folder(file.shard), file_name(file), ".", suffix);
+  }
+
   // Like a directory, it refuses writes without the marker.
   absl::Status put(const std::string& path, Object object) {
-    if (!marker) return absl::UnavailableError("the history is gone");
+    if (!marker) return check_marker();
     if (path.starts_with("catalog/head-") && versions[path] >= head_versions_max)
       return absl::FailedPreconditionError("the object has too many versions");
     ++versions[path];
@@ -91,6 +100,14 @@ class MemoryDestination {
       absl::StatusOr<backup::format::Segment> segment = segment_of(part->extent);
       result.status = segment.status();
       if (segment.ok()) result.segment = *std::move(segment);
+    } else if (const auto* batch = std::get_if<backup::ReadObjects>(&operation)) {
+      for (const auto& one : batch->reads)
+        result.readings.push_back(std::visit([this](const auto& kind) { return this->read(kind); }, one));
+    } else if (const auto* removal = std::get_if<backup::RemoveObject>(&operation)) {
+      result.status = check_marker();
+      if (marker) objects.erase(removal->path);
+    } else if (std::holds_alternative<backup::CheckHistory>(operation)) {
+      result.status = check_marker();
     } else {
       --requests;
       return std::nullopt;
@@ -149,41 +166,59 @@ class MemoryDestination {
     return backup::chunk_path(id, shard, manifest.attempt(), 0);
   }
 
-  // Reads the backup and the archive behind it, and records what is damaged.
-  absl::Status verify(std::uint64_t id) {
-    const backup::Inventory inventory =
-        survey({.is_exhaustive = true, .oldest_backup = id, .ignores_recorded_damage = true});
-    if (inventory.shards.empty()) return absl::NotFoundError("it is gone");
-    backup::format::Damage damage;
-    absl::Status status;
-    for (const ShardId used : inventory.shard_ids()) {
-      const auto number = static_cast<std::uint32_t>(used.value());
-      backup::ShardInventory shard = inventory.shards[number];
-      if (shard.snapshots.empty() || shard.snapshots.front().backup != id) return absl::NotFoundError("it is gone");
-      const auto add_item = [&](const std::string& path) {
-        backup::format::Damage::Item* item = damage.add_items();
-        item->set_shard(number);
-        item->set_path(path);
-        return item;
-      };
-      const std::string chunk = chunk_of(id, ShardId(number));
-      if (!shard.snapshots.front().is_empty && !get(chunk).ok()) {
-        status.Update(get(chunk).status());
-        add_item(chunk)->set_backup(id);
-      }
-      for (backup::Extent& extent : shard.extents) {
-        if (!extent.is_readable() || get(extent.path).ok()) continue;
-        extent.fault = backup::Fault{extent.path, false};
-        add_item(extent.path)->set_archive_path(extent.path);
-      }
-      for (const backup::IndexRange& hole :
-           shard.missing_in(shard.snapshots.front().watermark.index, shard.archive_end())) {
-        if (shard.cause_of(ShardId(number), hole)) status.Update(absl::DataLossError("the archive has a hole"));
+  [[nodiscard]] absl::Status check_marker() const {
+    return marker ? absl::OkStatus() : absl::UnavailableError("the history is gone");
+  }
+
+  void put_file(const backup::FileRef& file) {
+    for (std::uint64_t part = 0; part < backup::parts_of(file); ++part)
+      put(file_path(file, absl::StrCat(part)), {}).IgnoreError();
+  }
+
+  [[nodiscard]] std::optional<backup::Fault> fault_at(const std::string& path) const {
+    return get(path).ok() ? std::nullopt : std::optional(backup::Fault{path, !objects.contains(path)});
+  }
+
+  [[nodiscard]] backup::Reading read(const backup::ListObjects& request) const {
+    backup::Reading reading;
+    reading.names = list(request.folder);
+    return reading;
+  }
+
+  [[nodiscard]] backup::Reading read(const backup::ReadSnapshot& request) const {
+    const std::string path = chunk_of(request.backup, request.shard);
+    backup::Reading reading;
+    reading.fault = fault_at(path);
+    backup::format::Chunk chunk;
+    if (reading.fault || !chunk.ParseFromString(objects.at(path).content)) return reading;
+    for (int i = 0; i < chunk.keys_size(); ++i) {
+      if (const auto file = backup::FileRef::of({chunk.keys(i), chunk.values(i)})) reading.files.push_back(*file);
+    }
+    return reading;
+  }
+
+  [[nodiscard]] backup::Reading read(const backup::ReadArchiveObject& request) const {
+    backup::Reading reading;
+    for (const auto& [shard, extent] : request.extents) {
+      backup::Reading& part = reading.parts.emplace_back();
+      part.fault = fault_at(request.path);
+      const backup::format::Segment segment = segment_of(extent).value_or(backup::format::Segment());
+      std::uint64_t index = extent.first;
+      for (const auto& entry : segment.entries()) {
+        for (const backup::FileRef& file : backup::files_of_entry(shard, RaftIndex(index++), entry))
+          part.files.push_back(file);
       }
     }
-    objects.erase(backup::damage_path);
-    if (!damage.items().empty()) status.Update(put(backup::damage_path, {damage.SerializeAsString(), {}}));
-    return status;
+    return reading;
+  }
+
+  [[nodiscard]] backup::Reading read(const backup::ReadFile& request) const {
+    backup::Reading reading;
+    for (std::uint64_t part = 0; part < backup::parts_of(request.file) && !reading.fault; ++part)
+      reading.fault = fault_at(file_path(request.file, absl::StrCat(part)));
+    reading.is_lost = reading.fault && get(file_path(request.file, "lost")).ok();
+    if (reading.is_lost) reading.fault.reset();
+    return reading;
   }
 
   void prune(std::uint64_t oldest) {

@@ -16,8 +16,8 @@ namespace {
 
 constexpr Duration between_warnings = seconds(60);
 
-Settings settings_of(const Config& config, std::uint64_t process, const Server& server,
-                     const format::Binding& binding) {
+Settings settings_of(const Config& config, std::uint64_t process, const Server& server, const format::Binding& binding,
+                     FileNamer file_name) {
   const storage::Format& format = server.stores.begin()->second->format();
   Settings settings;
   settings.node = process;
@@ -30,6 +30,7 @@ Settings settings_of(const Config& config, std::uint64_t process, const Server& 
   settings.keep_ms = static_cast<std::int64_t>(config.backup_keep_days) * 86'400'000;
   settings.expected_history = binding.history();
   settings.is_destination_changed = binding.is_changed();
+  settings.file_name = std::move(file_name);
   return settings;
 }
 
@@ -42,7 +43,7 @@ ContinuousBackup::ContinuousBackup(const Config& config, Repository root, std::u
       started_(mono_now()),
       operations_(config_, std::move(root), server_, binding),
       pace_(seconds(static_cast<std::int64_t>(config.backup_archive_interval_s))),
-      archiver_(settings_of(config, process, server_, binding)),
+      archiver_(settings_of(config, process, server_, binding, operations_.file_namer())),
       floors_(archiver_.log_floors()) {
   for (const auto& [node, store] : server_.stores)
     store->log().retain_from(floors_, map_shard_of(store->format().shards));

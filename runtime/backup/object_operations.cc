@@ -38,6 +38,8 @@ std::optional<Result> perform_on_objects(const Repository& history, Operation& o
     return result_with(&Result::table, put_bundle(history, put->path, std::move(put->table), put->segments));
   if (const auto* get = std::get_if<GetSegment>(&operation))
     return result_with(&Result::segment, read_segment(history, get->shard, get->extent));
+  if (const auto* remove = std::get_if<RemoveObject>(&operation)) return Result{history.remove(remove->path)};
+  if (std::holds_alternative<CheckHistory>(operation)) return Result{history.check_marker()};
   return std::nullopt;
 }
 

@@ -80,6 +80,10 @@ absl::StatusOr<std::string> Repository::get(const std::string& path) const {
   return unseal_part(path, "", std::move(object));
 }
 
+absl::Status Repository::check_marker() const {
+  return marker_.empty() ? absl::OkStatus() : destination_->get(marker_, marker_).status();
+}
+
 std::string Repository::seal_part(const std::string& path, const std::string& suffix, std::string_view content) const {
   return seal(absl::StrCat(prefix_, path, suffix), content, key_);
 }

@@ -17,10 +17,7 @@
 
 namespace chasqui::backup {
 
-// The number of objects that hold a file.
-[[nodiscard]] inline std::uint64_t parts_of(const FileRef& file) {
-  return file.size_bytes / chunk_bytes + (file.size_bytes % chunk_bytes == 0 ? 0 : 1);
-}
+static_assert(file_part_bytes == chunk_bytes);
 
 // The object that a DataLoss of a Repository is about.
 [[nodiscard]] Fault fault_of(const absl::Status& damage);
@@ -62,6 +59,7 @@ class Repository {
   [[nodiscard]] absl::Status remove(const std::string& path) const {
     return destination_->remove(prefix_ + path, marker_);
   }
+  [[nodiscard]] absl::Status check_marker() const;  // Unavailable if the destination does not show the history now
   void cancel() const { destination_->cancel(); }
 
   // For objects that consist of several sealed parts. A part's name is the object's path and `suffix`.

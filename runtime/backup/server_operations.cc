@@ -49,7 +49,8 @@ Result ServerOperations::dispatch(Operation operation) {
   if (const auto* read = std::get_if<ReadLog>(&operation)) return read_log(*read);
   if (const auto* put = std::get_if<PutFiles>(&operation)) return put_files(*put);
   if (const auto* put = std::get_if<PutSnapshot>(&operation)) return put_snapshot(*put);
-  if (const auto* request = std::get_if<VerifyBackup>(&operation)) return verify(*request);
+  if (const auto* request = std::get_if<ReadObjects>(&operation))
+    return read_objects(root_.unchecked_history(history_name()), *request, 1, progress(true));
   if (const auto* request = std::get_if<PruneBackups>(&operation)) return {prune_backups(*request)};
   if (const auto* put = std::get_if<PutBundle>(&operation)) {
     for (const std::string& segment : put->segments) bytes_ += segment.size();
@@ -160,19 +161,10 @@ Result ServerOperations::put_snapshot(const PutSnapshot& put) {
   return {.status = status, .file_error = is_unreadable_file(status) ? std::string(status.message()) : ""};
 }
 
-// Files were read back when they were uploaded, so only their presence is checked here.
-Result ServerOperations::verify(const VerifyBackup& verify) {
-  const absl::StatusOr<Repository> history = root_.open_history(history_name());
-  if (!history.ok()) return {history.status()};
-  const absl::StatusOr<Verification> found =
-      verify_backup(*history, {verify.backup, verify.reads_rows, false, 1, progress(true), &intact_objects_});
-  if (!found.ok()) return {found.status()};
-  return {.status = found->recorded.ok() ? found->damage : found->recorded, .file_objects = found->file_objects};
-}
-
 absl::Status ServerOperations::prune_backups(const PruneBackups& request) {
-  CHASQUI_ASSIGN(history, root_.open_history(history_name()));
-  CHASQUI_ASSIGN(removed, prune(history, request.oldest, false));
+  const absl::StatusOr<Repository> history = root_.open_history(history_name());
+  if (!history.ok()) return absl::UnavailableError(history.status().message());  // this says nothing about the backups
+  CHASQUI_ASSIGN(removed, prune(*history, request.oldest, false));
   logging::log(logging::Level::Info, "a backup is complete and verified",
                {{"backup", request.verified}, {"pruned_objects", removed}});
   return absl::OkStatus();

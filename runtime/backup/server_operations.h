@@ -7,7 +7,6 @@
 #include <map>
 #include <mutex>
 #include <optional>
-#include <set>
 
 #include "core/backup/archiver.h"
 #include "runtime/backup/file_uploads.h"
@@ -40,6 +39,9 @@ class ServerOperations {
   void set_final_replicas(Server::Replicas replicas);
   void cancel();
 
+  [[nodiscard]] FileNamer file_namer() const {
+    return [root = root_](const FileRef& file) { return root.file_name(file); };
+  }
   [[nodiscard]] bool expects_history() const;
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
   [[nodiscard]] std::uint64_t lost_files() const { return lost_files_; }
@@ -53,7 +55,6 @@ class ServerOperations {
   [[nodiscard]] Result read_log(const ReadLog& read) const;
   [[nodiscard]] Result put_files(const PutFiles& put);
   [[nodiscard]] Result put_snapshot(const PutSnapshot& put);
-  [[nodiscard]] Result verify(const VerifyBackup& verify);
   [[nodiscard]] absl::Status prune_backups(const PruneBackups& request);
   [[nodiscard]] std::string history_name() const;
   [[nodiscard]] Progress progress(bool is_throttled);
@@ -62,8 +63,7 @@ class ServerOperations {
   const Repository root_;
   const Server& server_;
   IoThrottle throttle_;
-  bool has_marker_ = false;               // as the archive lane has last seen it
-  std::set<std::string> intact_objects_;  // the snapshot lane
+  bool has_marker_ = false;  // as the archive lane has last seen it
   std::atomic<std::uint64_t> bytes_{0};
   std::atomic<std::uint64_t> lost_files_{0};
 

@@ -1,16 +1,18 @@
-// Looks deeper into a history than a Survey does: at the attachments, and at the contents of the objects.
+// Reads objects for the core's Verifier (core/backup/verifier.h), and runs it for the commands.
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "core/backup/operations.h"
 #include "runtime/backup/reader.h"
 
 namespace chasqui::backup {
+
+[[nodiscard]] Result read_objects(const Repository& history, const ReadObjects& batch, std::size_t threads,
+                                  const Progress& progress);
 
 // The inventory from which the commands compute the recovery point. It reaches back as far as that takes, and a missing
 // attachment is a fault of each snapshot and extent that needs it.
@@ -22,8 +24,6 @@ struct VerifyOptions {
   bool reads_files = true;  // otherwise only their presence is checked
   std::size_t threads = 1;
   Progress progress;
-  // The archive objects that need not be read again. Those that are found intact are added, and old ones are dropped.
-  std::set<std::string>* intact_objects = nullptr;
 };
 
 struct Verification {
@@ -31,7 +31,6 @@ struct Verification {
   std::vector<absl::Status> other_damage;            // for which the destination has a substitute
   std::vector<std::pair<ShardId, IndexRange>> gaps;  // that the server has recorded
   std::vector<std::string> lost_files;               // the hashes of those that the server did not have
-  std::uint64_t file_objects = 0;                    // of all attachments in the history
   absl::Status recorded;                             // whether the findings could be stored
 };
 

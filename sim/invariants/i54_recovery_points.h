@@ -3,6 +3,8 @@
 // - A restore to it succeeds, and has the attachments that its rows reference.
 // - It contains every message that a device had seen accepted by then, and only events that the model knows.
 // - While the destination works, restarts, moves and growth leave no gap in the archive.
+// - While attachments cannot be read, each round still makes the entries of its leaders restorable.
+// - A verification condemns no intact object, and `backup verify` records all damage of its backup.
 //
 // I23 checks that the point becomes current again, without an operator, once the destination has healed.
 #pragma once

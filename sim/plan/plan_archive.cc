@@ -9,7 +9,7 @@
 namespace chasqui::sim {
 
 void draw_archive(Plan& plan, bool may_aim) {
-  constexpr std::uint64_t kinds_of_fault = 7;  // DestinationFault in sim/world/archives.h
+  constexpr std::uint64_t kinds_of_fault = 11;  // DestinationFault in sim/world/archives.h
   Dice dice(plan.seed, Concern::ArchivePlan, 1);
   const bool is_large = plan.nodes > 12 || plan.shards > 32 || plan.owners.size() > 1'000 || plan.seconds > 300;
   if (is_large || plan.clusters() > 1 || plan.plan_class == PlanClass::Beyond || !dice.chance(350'000)) return;

@@ -1,13 +1,15 @@
 // The part of Archives that performs an archiver's operations on the simulated disks and the destination.
 #include <algorithm>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/keys.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
 namespace {
+
+constexpr std::uint32_t command_reader = UINT32_MAX;  // the other readers are processes
+constexpr const char* bucket_error = "the bucket has failed";
 
 // Returns an empty string if the operation changes nothing that a restore reads.
 std::string describe_write(const backup::Operation& operation) {
@@ -23,13 +25,36 @@ std::string describe_write(const backup::Operation& operation) {
     absl::StrAppend(&text, " [shard=", extent.shard(), extent.is_gap() ? " gap " : " entries ", extent.first(), "-",
                     extent.last(), "]");
   }
+  for (const auto& extent : bundle->table.early_extents())
+    absl::StrAppend(&text, " [shard=", extent.shard(), " early ", extent.first(), "-", extent.last(), "]");
   return text;
 }
 
 }  // namespace
 
-std::string archived_file_path(const backup::FileRef& file) {
-  return absl::StrCat(backup::files_folder(file.shard), file.stored_index, "-", absl::BytesToHexString(file.hash));
+// No reader could tell a loss from the same false response in two consecutive passes, so the pass after a blink is
+// spared.
+bool Archives::blinks(std::uint32_t reader, const backup::Operation& operation) {
+  int& passes = passes_until_blink_[reader];
+  if (std::holds_alternative<backup::CheckHistory>(operation)) {
+    passes = std::max(passes - 1, 0);
+    return false;
+  }
+  const bool is_verifier = reader == command_reader || std::holds_alternative<backup::ReadObjects>(operation);
+  if (!is_verifier || passes > 0 || !is_active(DestinationFault::Blinks) ||
+      below(noise(Concern::Archives, 9, ++draws_), 16) != 0)
+    return false;
+  passes = 2;
+  return true;
+}
+
+backup::Result Archives::perform_for_command(backup::Operation& operation) {
+  if (is_active(DestinationFault::Fails) || is_active(DestinationFault::Hangs))
+    return {absl::UnavailableError("the destination has failed")};
+  if (is_active(DestinationFault::Unmounted) || blinks(command_reader, operation))
+    return testing::MemoryDestination().perform(operation).value();
+  world_.verifications.check_write(operation);
+  return destination_.perform(operation).value();
 }
 
 void Archives::perform(std::uint32_t process, const std::shared_ptr<backup::Operation>& operation,
@@ -79,12 +104,15 @@ void Archives::perform_with_faults(std::uint32_t process, const std::shared_ptr<
     later(process, draw_ms(100, 3'000), [this, operation] { (void)destination_.perform(*operation); });
     return finish({unavailable});
   }
+  if (blinks(process, *operation)) return finish(testing::MemoryDestination().perform(*operation).value());
+  if (!is_active(DestinationFault::Unmounted)) world_.verifications.check_write(*operation);
   backup::Result result =
       perform_on(is_active(DestinationFault::Unmounted) ? mount_point_ : destination_, process, *operation);
   // A node that has never used its destination cannot tell a bare mount point from a new one. The operator then starts
   // the archive in the real one, and what went to the mount point is lost.
   if (mount_point_.marker) {
     last_loss_ = now();
+    for (const auto& [path, object] : mount_point_.objects) harm(path);
     destination_.marker = destination_.marker.value_or(backup::Layout::Segments);
   }
   if (flaw == 2) result = {unavailable};  // the response is lost
@@ -133,11 +161,10 @@ backup::Result Archives::perform_on(testing::MemoryDestination& target, std::uin
     for (const backup::PutFiles::File& file : files->files) {
       const bool is_slow = below(noise(Concern::Archives, 5, ++draws_), 8) == 0 && !healed();
       result.files.push_back(is_slow ? backup::FileState::Pending : put_file(target, process, file));
+      if (result.files.back() == backup::FileState::Unreadable) result.file_error = bucket_error;
     }
   } else if (const auto* snapshot = std::get_if<backup::PutSnapshot>(&operation)) {
-    result.status = put_snapshot(target, *snapshot);
-  } else if (const auto* verify = std::get_if<backup::VerifyBackup>(&operation)) {
-    result.status = target.verify(verify->backup);
+    result = put_snapshot(target, *snapshot);
   } else {
     target.prune(std::get<backup::PruneBackups>(operation).oldest);
   }
@@ -145,29 +172,34 @@ backup::Result Archives::perform_on(testing::MemoryDestination& target, std::uin
 }
 
 backup::FileState Archives::put_file(testing::MemoryDestination& target, std::uint32_t process,
-                                     const backup::PutFiles::File& file) const {
+                                     const backup::PutFiles::File& file) {
+  if (is_active(DestinationFault::BucketFails)) return backup::FileState::Unreadable;
   const bool is_here =
       !file.ref.direct_id.empty() || std::ranges::any_of(world_.nodes.of_process(process), [&](const auto& node) {
         return node->blobs.contains(file.ref.hash) && !node->rotten_blobs.contains(file.ref.hash);
       });
   if (!is_here && !file.gives_up) return backup::FileState::NotHere;
-  target.put(archived_file_path(file.ref) + (is_here ? "" : ".lost"), {}).IgnoreError();
+  if (is_here) target.put_file(file.ref);
+  if (!is_here) target.put(testing::MemoryDestination::file_path(file.ref, "lost"), {}).IgnoreError();
   return backup::FileState::Stored;
 }
 
-absl::Status Archives::put_snapshot(testing::MemoryDestination& target, const backup::PutSnapshot& put) {
+backup::Result Archives::put_snapshot(testing::MemoryDestination& target, const backup::PutSnapshot& put) {
   const VirtualNode& node = *world_.nodes[put.node.value() - 1];
   const std::vector<Row> rows = verified_rows(node.store, put.shard);
   state::Shard numbers;
   if (rows.empty() || !numbers.ParseFromString(node.store.get(keys::numbers(put.shard)).value_or("")))
-    return absl::DataLossError("the replica is incomplete or damaged");
+    return {absl::DataLossError("the replica is incomplete or damaged")};
   backup::format::Chunk chunk;
   for (const Row& row : rows) {
     chunk.add_keys(row.key);
     chunk.add_values(row.value);
-    if (const auto file = backup::FileRef::of(row)) (void)put_file(target, plan_.process_of(node.index), {*file, true});
+    const auto file = backup::FileRef::of(row);
+    if (!file || !target.read(backup::ReadFile{*file}).fault) continue;
+    if (put_file(target, plan_.process_of(node.index), {*file, true}) == backup::FileState::Unreadable)
+      return {.status = absl::UnavailableError(bucket_error), .file_error = bucket_error};
   }
-  return target.put_snapshot(put, numbers, absl::StrCat(++draws_), chunk);
+  return {target.put_snapshot(put, numbers, absl::StrCat(++draws_), chunk)};
 }
 
 }  // namespace chasqui::sim

@@ -25,6 +25,12 @@ void Archives::later(std::uint32_t process, Time delay, std::function<void()> st
   push(now() + delay, EventKind::ArchiveStep, process, token);
 }
 
+void Archives::schedule(Time delay, std::function<void()> step) {
+  const std::uint64_t token = course_.next_token();
+  steps_[token] = std::move(step);
+  push(now() + delay, EventKind::ArchiveStep, 0, token);
+}
+
 void Archives::step_due(std::uint64_t token) {
   steps_.extract(token).mapped()();
 }
@@ -56,6 +62,8 @@ backup::Settings Archives::settings_of(std::uint32_t process) const {
   settings.page_bytes = dice.log_roll(100, 10'000);
   const bool has_outages = std::ranges::count(plan_.items, ItemKind::Destination, &Item::kind) > 0;
   if (has_outages && dice.chance(500'000)) settings.retained_intervals_max = 8;
+  settings.head_writes_max = dice.log_roll(4, 200);
+  settings.file_name = &testing::MemoryDestination::file_name;
   return settings;
 }
 
@@ -124,7 +132,14 @@ void Archives::follow_archiver(std::uint32_t number) {
     std::optional<backup::Operation> taken = process.archiver->take_operation(lane);
     if (!taken) continue;
     const Finish finish = [this, number, lane](backup::Result result) {
-      processes_.at(number).archiver->finish(clock_of(number), lane, std::move(result));
+      Process& own = processes_.at(number);
+      if (!result.replicas.empty()) own.confirmed = result.replicas;
+      own.archiver->finish(clock_of(number), lane, std::move(result));
+      if (lane == backup::LaneId::Archive && !own.archiver->is_archiving()) {
+        const std::vector<ReplicaPosition> confirmed = std::exchange(own.confirmed, {});
+        if (is_active(DestinationFault::BucketFails) && own.archiver->report().archive_error.ok())
+          world_.recovery_points.check_text(confirmed);
+      }
       follow_archiver(number);
     };
     later(number, draw_ms(1, 8),
@@ -141,36 +156,64 @@ void Archives::begin_fault(const Item& item) {
   if (!is_on()) return;
   has_had_fault_ = true;
   const auto fault = static_cast<DestinationFault>(item.object);
-  if (fault < DestinationFault::LosesObjects) {
-    faulty_until_[fault] = std::max(faulty_until_[fault], now() + item.length);
-    push(now() + item.length, EventKind::ItemEnds, 0, number_of(item));
+  world_.verifications.start();
+  if (fault == DestinationFault::LosesObjects || fault == DestinationFault::DamagesObjects ||
+      fault == DestinationFault::DamagesBriefly) {
+    harm_objects(item);
   } else if (fault == DestinationFault::OlderCopy) {
     if (!destination_.list(backup::catalog_folder).empty()) older_copy_ = destination_;
     push(now() + item.length, EventKind::ItemEnds, 0, number_of(item));
   } else {
-    last_loss_ = now();
-    std::vector<std::string> paths;  // the simulator's verification does not look for attachments
-    std::ranges::copy_if(destination_.list(""), std::back_inserter(paths),
-                         [](const std::string& path) { return !path.starts_with("files/"); });
-    for (std::uint64_t left = paths.empty() ? 0 : item.size; left > 0; --left) {
-      const auto object = destination_.objects.find(paths[below(noise(Concern::Archives, 3, ++draws_), paths.size())]);
-      if (object == destination_.objects.end()) continue;
-      if (tracing()) trace("the destination loses or damages " + object->first);
-      object->second.is_damaged = true;
-      if (fault == DestinationFault::LosesObjects) destination_.objects.erase(object);
-    }
+    if (fault == DestinationFault::LimitsVersions) destination_.head_versions_max = item.size + 4;
+    faulty_until_[fault] = std::max(faulty_until_[fault], now() + item.length);
+    push(now() + item.length, EventKind::ItemEnds, 0, number_of(item));
   }
+}
+
+void Archives::harm(const std::string& path) {
+  last_loss_ = now();
+  // Without the record of its loss, a file's first part counts as missing.
+  world_.verifications.harmed(path.ends_with(".lost") ? path.substr(0, path.rfind('.')) + ".0" : path);
+}
+
+void Archives::harm_objects(const Item& item) {
+  const auto fault = static_cast<DestinationFault>(item.object);
+  std::vector<std::string> paths = destination_.list("");
+  // The sampled restores rely on a survey, which does not look for attachments. They pause while anything is damaged.
+  if (fault == DestinationFault::LosesObjects)
+    std::erase_if(paths, [](const std::string& path) { return path.starts_with(backup::all_files_folder); });
+  for (std::uint64_t left = paths.empty() ? 0 : item.size; left > 0; --left) {
+    const auto object = destination_.objects.find(paths[below(noise(Concern::Archives, 3, ++draws_), paths.size())]);
+    if (object == destination_.objects.end()) continue;
+    if (tracing()) trace("the destination loses or damages " + object->first);
+    harm(object->first);
+    object->second.is_damaged = true;
+    if (fault == DestinationFault::DamagesBriefly) briefly_damaged_.push_back(object->first);
+    if (fault == DestinationFault::LosesObjects) destination_.objects.erase(object);
+  }
+  if (fault == DestinationFault::DamagesBriefly) push(now() + item.length, EventKind::ItemEnds, 0, number_of(item));
 }
 
 void Archives::end_fault(const Item& item) {
   if (!is_active(DestinationFault::Unmounted)) mount_point_ = {};
+  if (static_cast<DestinationFault>(item.object) == DestinationFault::DamagesBriefly) {
+    for (const std::string& path : std::exchange(briefly_damaged_, {})) {
+      if (destination_.objects.contains(path)) destination_.objects.at(path).is_damaged = false;
+    }
+  }
   if (static_cast<DestinationFault>(item.object) != DestinationFault::OlderCopy || !older_copy_) return;
+  for (const auto& [path, object] : destination_.objects) {
+    if (!older_copy_->objects.contains(path)) harm(path);
+  }
+  older_copy_->head_versions_max = destination_.head_versions_max;
   destination_ = *std::exchange(older_copy_, std::nullopt);
+  world_.verifications.start();
   last_loss_ = now();
 }
 
 void Archives::heal() {
   faulty_until_.clear();
+  destination_.head_versions_max = UINT64_MAX;
 }
 
 std::map<std::uint32_t, const backup::Report*> Archives::reports() const {

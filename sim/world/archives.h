@@ -17,7 +17,19 @@
 namespace chasqui::sim {
 
 // The `object` of a Destination item.
-enum class DestinationFault : std::uint8_t { Fails, Hangs, Unmounted, Flaky, LosesObjects, DamagesObjects, OlderCopy };
+enum class DestinationFault : std::uint8_t {
+  Fails,
+  Hangs,
+  Unmounted,
+  Flaky,
+  LosesObjects,
+  DamagesObjects,
+  OlderCopy,
+  Blinks,          // a verifier's read finds nothing, and no error shows that the destination was away
+  BucketFails,     // the nodes cannot read attachments
+  LimitsVersions,  // a head is refused after `size` + 4 writes, until all heals
+  DamagesBriefly,  // the objects are put back at the end
+};
 
 class Archives : public Part {
  public:
@@ -32,6 +44,8 @@ class Archives : public Part {
   void wanted(const VirtualNode& node, ShardId shard);
   // Keeps what the archiver wants kept, as storage::Log does.
   void retain(const VirtualNode& node, LogAppend& append) const;
+  void schedule(Time delay, std::function<void()> step);
+  [[nodiscard]] backup::Result perform_for_command(backup::Operation& operation);
   void step_due(std::uint64_t token);
 
   void begin_fault(const Item& item);
@@ -52,6 +66,7 @@ class Archives : public Part {
     std::map<ShardId, RaftIndex> floors;
     std::optional<ArchiveProgress> progress;
     std::set<ShardId> wanted;
+    std::vector<ReplicaPosition> confirmed = {};  // in the current round
   };
   using Finish = std::function<void(backup::Result)>;
 
@@ -65,7 +80,11 @@ class Archives : public Part {
   void request_round(std::uint32_t process, bool repeats);
   void follow_archiver(std::uint32_t process);
 
+  void harm_objects(const Item& item);
+  void harm(const std::string& path);
+
   // archive_operations.cc
+  [[nodiscard]] bool blinks(std::uint32_t reader, const backup::Operation& operation);
   void perform(std::uint32_t process, const std::shared_ptr<backup::Operation>& operation, const Finish& finish);
   void wait_for_rows(std::uint32_t process, const backup::PutSnapshot& put, RaftIndex index, const Finish& finish);
   void perform_with_faults(std::uint32_t process, const std::shared_ptr<backup::Operation>& operation,
@@ -75,8 +94,8 @@ class Archives : public Part {
   [[nodiscard]] backup::Result perform_on(testing::MemoryDestination& target, std::uint32_t process,
                                           backup::Operation& operation);
   [[nodiscard]] backup::FileState put_file(testing::MemoryDestination& target, std::uint32_t process,
-                                           const backup::PutFiles::File& file) const;
-  [[nodiscard]] absl::Status put_snapshot(testing::MemoryDestination& target, const backup::PutSnapshot& put);
+                                           const backup::PutFiles::File& file);
+  [[nodiscard]] backup::Result put_snapshot(testing::MemoryDestination& target, const backup::PutSnapshot& put);
 
   Time interval_ = 0;
   std::map<std::uint32_t, Process> processes_;
@@ -86,11 +105,10 @@ class Archives : public Part {
   testing::MemoryDestination mount_point_;  // what the nodes see while the destination is unmounted
   std::optional<testing::MemoryDestination> older_copy_;
   std::map<DestinationFault, Time> faulty_until_;
+  std::map<std::uint32_t, int> passes_until_blink_;  // by reader
+  std::vector<std::string> briefly_damaged_;
   Time last_loss_ = -1;
   bool has_had_fault_ = false;
 };
-
-// The path of an attachment in the simulated destination.
-[[nodiscard]] std::string archived_file_path(const backup::FileRef& file);
 
 }  // namespace chasqui::sim

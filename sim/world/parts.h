@@ -45,6 +45,7 @@
 #include "sim/world/talk.h"
 #include "sim/world/traffic.h"
 #include "sim/world/transfers.h"
+#include "sim/world/verifications.h"
 
 namespace chasqui::sim {
 
@@ -72,6 +73,7 @@ struct Parts {
   Backups backups{course, *this};
   Continuation continuation{course, *this};
   Archives archives{course, *this};
+  Verifications verifications{course, *this};
   RecoveryPoints recovery_points{course, *this};
 
   // People, their devices, and what passes between these and nodes.

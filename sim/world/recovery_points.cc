@@ -67,7 +67,8 @@ std::string RecoveryPoints::unsettled() const {
     if (node.node->replica_positions(node.now(now())).empty()) continue;
     const std::vector<backup::Holdback> holdbacks = report->holdbacks(node.now(now()).mono);
     const auto lasting = std::ranges::find_if(holdbacks, [](const backup::Holdback& one) {
-      return one.needs_snapshot() || one.reason == backup::Holdback::Reason::Destination;
+      return one.needs_snapshot() || one.reason == backup::Holdback::Reason::Destination ||
+             one.reason == backup::Holdback::Reason::UnreadableAttachment;
     });
     // Without a leader that takes part, a shard's point advances only with its entries.
     const bool is_late = plan_.knobs.unarchived == 0 && report->point.time_ms.value_or(0) < slowest_ms - lag_ms_max;
@@ -76,7 +77,28 @@ std::string RecoveryPoints::unsettled() const {
     return absl::StrCat("the recovery point of process ", process, " is held back by reason ",
                         static_cast<int>(lasting->reason), " in shard ", lasting->shard.value(), " ", lasting->detail);
   }
-  return {};
+  return world_.verifications.unsettled();
+}
+
+void RecoveryPoints::check_text(const std::vector<ReplicaPosition>& replicas) const {
+  backup::Inventory inventory = survey();
+  if (world_.archives.last_loss() >= 0 || inventory.layout != backup::Layout::Bundles) return;
+  for (const ReplicaPosition& replica : replicas) {
+    if (!replica.confirmation || replica.shard.value() >= inventory.shards.size()) continue;
+    backup::ShardInventory& archive = inventory.shards[replica.shard.value()];
+    const ReplicaImage* log = world_.nodes[replica.node.value() - 1]->log.durable(replica.shard);
+    if (archive.snapshots.empty() || log == nullptr) continue;
+    // The leader can only supply the entries that its log has.
+    const std::uint64_t reach = archive.reach(archive.base());
+    if (log->first_index.value() > reach + 1) continue;
+    archive.include_early_extents();
+    const std::uint64_t restored = reach + world_.archives.destination().entries_after(archive, reach).size();
+    RecoveryChecked checked{
+        .subject = absl::StrCat("the restore of shard ", replica.shard.value(), " during an outage of the bucket")};
+    if (restored < replica.confirmation->index.value())
+      checked.problem = absl::StrCat("it ends at entry ", restored, " of ", replica.confirmation->index.value());
+    see(std::move(checked));
+  }
 }
 
 void RecoveryPoints::check_at_the_end() {
@@ -133,8 +155,9 @@ void RecoveryPoints::restore(const backup::Inventory& inventory, std::int64_t ti
   checked.accepted_before = shown == first_shown_.end() ? now() : shown->second;
   if (inventory.shards.size() < plan_.shards) checked.problem = "the destination has no backup";
   for (const ShardId shard : inventory.shard_ids()) {
-    if (checked.problem.empty())
-      checked.problem = restore_shard(inventory.shards[shard.value()], shard, time_ms, store);
+    backup::ShardInventory archive = inventory.shards[shard.value()];
+    archive.include_early_extents();
+    if (checked.problem.empty()) checked.problem = restore_shard(archive, shard, time_ms, store);
   }
   see(std::move(checked));
 }
@@ -160,9 +183,10 @@ std::string RecoveryPoints::restore_shard(const backup::ShardInventory& archive,
   backup::RestoreCut cut(archive, time_ms);
   RaftIndex index(snapshot->watermark.index);
   for (const auto& entry : entries) cut.add(index = index.next(), entry);
+  const RaftIndex last = std::min(cut.last(), backup::replay_limit(archive, *snapshot, time_ms, true_time()));
   shard::Machine machine(shard, {plan_.shards}, store);
   for (const auto& entry : entries) {
-    if (machine.applied_index() >= cut.last()) break;
+    if (machine.applied_index() >= last) break;
     (void)machine.apply(machine.applied_index().next(), RaftTerm(entry.term()), entry.has_command(), entry.command());
   }
   WriteBatch batch;
@@ -170,9 +194,8 @@ std::string RecoveryPoints::restore_shard(const backup::ShardInventory& archive,
   store.write(batch);
 
   for (const Row& row : store.read({keys::blob_begin(shard), keys::blob_end(shard), UINT64_MAX, UINT64_MAX}).rows) {
-    const std::string path = archived_file_path(backup::FileRef::of(row).value());
-    if (!destination.objects.contains(path) && !destination.objects.contains(path + ".lost"))
-      return "the destination lacks the attachment " + path;
+    if (const auto fault = destination.read(backup::ReadFile{backup::FileRef::of(row).value()}).fault)
+      return "the destination lacks the attachment " + fault->path;
   }
   return {};
 }

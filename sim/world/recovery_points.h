@@ -19,6 +19,8 @@ class RecoveryPoints : public Part {
   void observe_clock(const VirtualNode& node);
   void sample();  // now and then while the run lasts
   [[nodiscard]] std::string unsettled() const;
+  // After a successful round during an outage of the bucket, with the positions that the round has confirmed.
+  void check_text(const std::vector<ReplicaPosition>& replicas) const;
   void check_at_the_end();
 
  private:

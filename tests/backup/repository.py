@@ -53,6 +53,7 @@ def damage(site):
         assert_rejected(site, "is missing")
         assert "is missing" in site.backup("restore", "--data-dir", "new", "--dry-run", code=1)["error"]
         path.write_bytes(intact)
+        assert not reasons(site.listed())  # without another verification
     # A bundle describes itself, so nothing is lost with the head that announces it.
     head = objects("*/catalog/head-*")[0]
     head.rename("head")
