@@ -184,4 +184,19 @@ class TestCluster {
   wire::Cells cells_;
 };
 
+inline std::set<Holdback::Reason> reasons(const std::vector<Holdback>& holdbacks) {
+  std::set<Holdback::Reason> found;
+  for (const Holdback& holdback : holdbacks) found.insert(holdback.reason);
+  return found;
+}
+
+inline void expect_current(TestCluster& cluster) {
+  EXPECT_EQ(cluster.point().time_ms, cluster.now.wall.ms);
+  EXPECT_EQ(reasons(cluster.point().holdbacks), std::set<Holdback::Reason>());
+  // The last process has seen the rounds of all others.
+  const Report& report = cluster.report(cluster.processes.rbegin()->first);
+  EXPECT_EQ(report.point.time_ms, cluster.now.wall.ms);
+  EXPECT_EQ(reasons(report.holdbacks(cluster.now.mono)), std::set<Holdback::Reason>());
+}
+
 }  // namespace chasqui::backup

@@ -80,7 +80,8 @@ def attachment_outage(site):
     site.shards = 1
     site.archive_continuously()
     with minio(site) as s3, Proxy(s3.removeprefix("http://"), http=True) as proxy:
-        site.extra_config += f'[media]\nobject_store = "http://{proxy.address}/media"\nobject_store_keys = "s3.keys"\ndirect_transfers = true\n'
+        site.extra_config += f'[media]\nobject_store = "http://{proxy.address}/media"\n'
+        site.extra_config += 'object_store_keys = "s3.keys"\ndirect_transfers = true\n'
         site.start_with_users()
         site.send("ana", "team", "before")
         site.wait_until_healthy()
