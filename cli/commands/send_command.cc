@@ -194,7 +194,7 @@ class Sender {
     if (const json::object* upload = object_at(reply, "upload")) {
       const std::uint64_t done = number_at(*upload, "done");  // 0 while the file is being hashed
       StallDetector& file = uploads_[{string_at(*upload, "name"), number_at(*upload, "of")}];
-      if (done == 0 || file.advances_to(done)) session_.progress();
+      if (done == 0 || file.advances_to(done) || flag_at(*upload, "waiting")) session_.progress();
       return progress_.show(string_at(*upload, "name"), number_at(*upload, "done"), number_at(*upload, "of"));
     }
     session_.progress();

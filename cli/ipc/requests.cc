@@ -180,9 +180,11 @@ void Requests::say_upload(const UploadProgress& progress) {
   for (auto it = unanswered_.lower_bound({progress.conversation, progress.outbox_seq});
        it != unanswered_.end() && it->first.first == progress.conversation; ++it) {
     if (!followed_.contains(it->second.id)) continue;
-    return reply_(
-        {{"id", it->second.id},
-         {"upload", json::object{{"name", progress.name}, {"done", progress.done_bytes}, {"of", progress.of_bytes}}}});
+    return reply_({{"id", it->second.id},
+                   {"upload", json::object{{"name", progress.name},
+                                           {"done", progress.done_bytes},
+                                           {"of", progress.of_bytes},
+                                           {"waiting", progress.is_waiting}}}});
   }
 }
 

@@ -34,6 +34,7 @@
 #include "net/client/direct_request.h"
 #include "net/clock.h"
 #include "net/curl/client.h"
+#include "net/transfer_time.h"
 
 namespace chasqui::cli {
 namespace {
@@ -48,6 +49,7 @@ constexpr long not_found = 404;
 constexpr long conflict = 409;
 constexpr long too_large = 413;
 constexpr long request_timeout = 408;
+constexpr long gateway_timeout = 504;
 
 constexpr long range_beyond = 416;
 constexpr std::size_t answer_bytes_max = 64 * 1'024;
@@ -60,6 +62,7 @@ constexpr std::uint64_t verified_bytes_per_s_min = 5 << 20;
 
 constexpr auto pause_max = std::chrono::seconds(8);
 constexpr std::chrono::milliseconds stop_looked_at(50);
+constexpr std::chrono::milliseconds poll_pause(100);
 constexpr Duration explanation_timeout = seconds(2);
 
 // The seconds without any traffic after which a request is abandoned. A proxy may have chosen a node that hangs, so the
@@ -146,6 +149,7 @@ struct FileTransfer::Upload {
   unsigned restarts = 0;
   StallDetector sent = {};
   std::string direct_url = {};  // offered with `location`, and not yet tried
+  bool needs_md5 = false;       // a URL was offered in exchange for the MD5, and not yet requested
 };
 
 FileTransfer::FileTransfer(net::ServerList servers, const client::Credentials& me, Duration patience,
@@ -164,6 +168,14 @@ FileTransfer::Reply FileTransfer::perform(const Call& call) {
   request.method = call.method;
   request.headers = {"Authorization: Bearer " + token_, "Tus-Resumable: 1.0.0"};
   request.headers.insert(request.headers.end(), call.fields.begin(), call.fields.end());
+  // With `poll`, the server reports slow work on a file instead of staying silent.
+  const auto metadata = std::ranges::find_if(
+      request.headers, [](const std::string& header) { return header.starts_with("Upload-Metadata:"); });
+  if (metadata == request.headers.end()) {
+    request.headers.emplace_back("Upload-Metadata: poll MQ==");
+  } else {
+    metadata->append(",poll MQ==");
+  }
   if (call.source != nullptr) {
     const auto read = [&call](std::uint64_t offset, std::span<char> buffer) {
       const absl::StatusOr<std::size_t> got =
@@ -199,8 +211,20 @@ FileTransfer::Reply FileTransfer::perform(const Call& call) {
   return reply;
 }
 
+bool FileTransfer::is_pending(const Reply& reply) {
+  const std::uint64_t allowed_ms = reply.number("chasqui-pending-ms");
+  if (allowed_ms == 0) return false;
+  if (!pending_since_) pending_since_ = now();
+  if (std::cmp_greater((now() - *pending_since_).ns / 1'000'000, allowed_ms)) return false;
+  moved_at_ = now();
+  on_waiting_();
+  std::this_thread::sleep_for(poll_pause);
+  return true;
+}
+
 absl::Status FileTransfer::wait_after(const Reply& reply, bool is_recoverable) {
   if (is_stopped()) return absl::CancelledError("stopped");
+  if (is_pending(reply)) return absl::OkStatus();
   std::string why;
   absl::StatusCode final_code = absl::StatusCode::kUnavailable;
   bool is_answer = reply.is_complete();
@@ -257,6 +281,7 @@ absl::Status FileTransfer::begin(Upload& upload) {
       upload.location = location->second;
       upload.offset = 0;
       upload.direct_url = direct_url_in(reply.body);
+      upload.needs_md5 = needs_md5(reply.body);
       has_moved();
     } else if (absl::Status status = wait_after(reply); !status.ok()) {
       return status;
@@ -266,27 +291,55 @@ absl::Status FileTransfer::begin(Upload& upload) {
   return absl::OkStatus();
 }
 
-// The server reads the whole file before it responds, and a repeated request joins that work.
 bool FileTransfer::upload_directly(Upload& upload, const Progress& progress) {
+  std::string url = std::exchange(upload.direct_url, {});
+  std::string md5;
+  if (std::exchange(upload.needs_md5, false)) {
+    md5 = md5_of(upload.file, [this](std::uint64_t /*bytes*/) {
+      on_waiting_();
+      return !is_stopped();
+    });
+    if (!md5.empty()) url = direct_url_in(perform({"POST", upload.location, {"Upload-Metadata: md5 " + md5}}).body);
+  }
   const std::uint64_t size_bytes = upload.file.size_bytes();
   const auto report = [&](std::uint64_t sent_bytes) {
     if (progress) progress(std::min(sent_bytes, size_bytes), size_bytes);
+    if (sent_bytes >= size_bytes) on_waiting_();
     return !is_stopped();
   };
-  tries_direct_ = put_directly({std::exchange(upload.direct_url, {}), servers_.current().ca_file}, upload.file, report);
-  const MonoTime deadline = now() + seconds(static_cast<std::int64_t>(size_bytes / verified_bytes_per_s_min));
-  while (tries_direct_) {
+  tries_direct_ = !url.empty() && put_directly({url, servers_.current().ca_file}, upload.file, md5, report) &&
+                  finish_directly(upload);
+  has_moved();
+  return tries_direct_;
+}
+
+// The server copies and reads the whole file, and a repeated request joins that work. The larger the file, the longer a
+// failure is retried before all of it is sent again through a node.
+bool FileTransfer::finish_directly(const Upload& upload) {
+  const std::uint64_t size_bytes = upload.file.size_bytes();
+  // Version 0.2.0 cannot be polled, so its work looks like a timeout.
+  const MonoTime silent_until = now() + seconds(static_cast<std::int64_t>(size_bytes / verified_bytes_per_s_min));
+  MonoTime retried_until = MonoTime::never();
+  while (!is_stopped()) {
     const Reply reply = perform({"POST", upload.location, {"Upload-Metadata: hash " + base64(to_hex(upload.hash))}});
     if (reply.is_complete() && reply.header("chasqui-blob") == to_hex(upload.hash)) return true;
-    tries_direct_ = reply.failure == curl::Failure::Timeout && now() < deadline;
+    if (is_pending(reply)) continue;
+    if (reply.is_complete() && reply.status < 500) return false;
+    const bool is_timeout = reply.failure == curl::Failure::Timeout || reply.status == gateway_timeout;
+    if (is_timeout && now() < silent_until) {
+      on_waiting_();
+    } else {
+      retried_until = std::min(retried_until, now() + seconds(1) + std::min(time_for_bytes(size_bytes), patience_));
+      if (now() > retried_until) return false;
+    }
+    std::this_thread::sleep_for(5 * poll_pause);
   }
-  has_moved();
   return false;
 }
 
 // From where the server stands. True: it has all of it, and so has a majority.
 absl::StatusOr<bool> FileTransfer::go_on(Upload& upload, const Progress& progress) {
-  if (!upload.direct_url.empty()) return upload_directly(upload, progress);
+  if (!upload.direct_url.empty() || upload.needs_md5) return upload_directly(upload, progress);
   Call call{"HEAD", upload.location};
   if (const std::optional<std::uint64_t> offset = std::exchange(upload.offset, std::nullopt)) {
     call.method = "PATCH";

@@ -7,7 +7,9 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -28,6 +30,9 @@ class FileTransfer {
   FileTransfer(net::ServerList servers, const client::Credentials& me, Duration patience,
                const std::atomic<bool>* is_stopped = nullptr);
 
+  // `listener` is called every few seconds while no bytes move because the file is being stored, copied or hashed.
+  void on_waiting(std::function<void()> listener) { on_waiting_ = std::move(listener); }
+
   // `memory`: a file that remembers what was begun, and what is whole until forget_upload().
   absl::StatusOr<client::Attachment> upload(const ConversationId& conversation, const OutgoingFile& file,
                                             const std::string& memory, const Progress& progress);
@@ -47,7 +52,10 @@ class FileTransfer {
   void has_moved() {
     moved_at_ = now();
     failures_ = 0;
+    pending_since_.reset();
   }
+  // Whether the server reports work on the file, and is within the time that it has announced. That counts as progress.
+  [[nodiscard]] bool is_pending(const Reply& reply);
   [[nodiscard]] static MonoTime now();
   absl::Status begin(Upload& upload);
   absl::Status recover(Upload& upload, const Reply& reply, std::uint64_t chunk_bytes);
@@ -55,6 +63,7 @@ class FileTransfer {
   absl::StatusOr<bool> go_on(Upload& upload, const Progress& progress);
   [[nodiscard]] bool is_stopped() const { return is_stopped_ != nullptr && *is_stopped_; }
   [[nodiscard]] bool upload_directly(Upload& upload, const Progress& progress);
+  [[nodiscard]] bool finish_directly(const Upload& upload);
   // Returns true if it has added bytes to `target`, which has the first `offset`.
   [[nodiscard]] bool download_directly(const std::string& path, const client::Attachment& file, int target,
                                        std::uint64_t offset, const Progress& progress);
@@ -64,6 +73,8 @@ class FileTransfer {
   const Duration patience_;
   const std::atomic<bool>* is_stopped_;
   MonoTime moved_at_;
+  std::optional<MonoTime> pending_since_;
+  std::function<void()> on_waiting_ = [] {};
   unsigned failures_ = 0;     // in a row
   bool tries_direct_ = true;  // until the object store has failed once
 };

@@ -71,7 +71,8 @@ struct Uploads::Running {
   const client::FileWanted file;
   boost::asio::steady_timer timer;
   std::atomic<bool> is_stopped = false;
-  std::atomic<bool> is_moving = false;  // else it is still being read
+  std::atomic<bool> is_moving = false;   // else it is still being read
+  std::atomic<bool> has_waited = false;  // since progress was last reported
   std::atomic<std::uint64_t> done_bytes = 0;
   bool is_retry = false;  // hashing the file again is no progress
 
@@ -101,6 +102,7 @@ void Uploads::begin(const client::FileWanted& file, const net::ServerList& serve
   running_.push_back(running);
   // It all outlives the thread, which stop() waits for.
   const auto transfer = std::make_shared<FileTransfer>(servers, me, upload_patience, &running->is_stopped);
+  transfer->on_waiting([&own = *running] { own.has_waited = true; });
   running->thread = std::thread([this, transfer, &own = *running, weak = std::weak_ptr<Running>(running)] {
     const auto progress = [&own](std::uint64_t done, std::uint64_t) {
       own.done_bytes = done;
@@ -129,9 +131,12 @@ void Uploads::tell_progress(const std::shared_ptr<Running>& running) {
     if (error || still == nullptr || still->is_stopped) return;
     const std::uint64_t done = still->done_bytes;
     const bool has_changed = done != std::exchange(still->told_bytes, done);
-    if (still->is_moving ? has_changed && done > 0 : !still->is_retry) {
+    // A retry that has sent nothing only waits for the same work again, which must not postpone a timeout forever.
+    const bool is_waiting = still->has_waited.exchange(false) && (done > 0 || !still->is_retry);
+    if (is_waiting || (still->is_moving ? has_changed && done > 0 : !still->is_retry)) {
       const client::FileWanted& file = still->file;
-      owner_.moved({file.conversation, file.outbox_seq, file.attachment.name(), done, file.attachment.size_bytes()});
+      owner_.moved({file.conversation, file.outbox_seq, file.attachment.name(), done, file.attachment.size_bytes(), "",
+                    is_waiting});
     }
     tell_progress(still);
   });

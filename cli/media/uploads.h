@@ -37,6 +37,7 @@ struct UploadProgress {
   std::uint64_t done_bytes = 0;
   std::uint64_t of_bytes = 0;
   std::string trouble = {};  // not empty: it did not get there this time, and is tried again
+  bool is_waiting = false;   // no bytes move, but work on the file continues
 };
 
 class Uploads {

@@ -72,7 +72,7 @@ void HttpConnection::admit_body(CallId call, UserId user) {
 
 void HttpConnection::hold(CallId call, Duration wait) {
   if (phase_ != Phase::Answering || call != call_) return;
-  set_standing(Standing::Polling);
+  if (!is_exchanging()) set_standing(Standing::Polling);
   deadline_ = deadline_ + wait;
 }
 

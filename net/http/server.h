@@ -135,7 +135,7 @@ class Server {
   // Ends a call with ApiRequest::unread_body_bytes by reading the body. The complete request becomes a new call.
   void admit_body(CallId call, UserId user);
   // The call is a long poll, which gets `wait` in addition to http_answer_ms. The owner bounds the number of such
-  // calls.
+  // calls. An exchange gets `wait` in addition to exchange_idle_ms.
   void hold(CallId call, Duration wait);
   void read_body(CallId call);
   void write_body(CallId call, BodyPiece piece);

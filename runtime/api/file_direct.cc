@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
+#include "net/clock.h"
 #include "runtime/api/file_requests.h"
 #include "runtime/api/file_syntax.h"
 #include "runtime/base/logging.h"
@@ -16,6 +17,23 @@ boost::json::object FileRequests::describe_direct_url(std::string url) {
 
 DirectFile FileRequests::direct_file(const DownloadCall& file, const FileAnswer& granted) const {
   return {shard_of(file.conversation, cluster_.shards), file.hash, granted.size_bytes, granted.direct_id};
+}
+
+// AWS refuses a Content-MD5 header that the URL's signature does not cover.
+void FileRequests::sign_checksum(CallId call, const std::string& id, const storage::UploadAbout& about,
+                                 const FileAnswer& granted) {
+  constexpr std::size_t md5_bytes = 16;
+  const std::string md5 = metadata_of(at(call).request.field("upload-metadata"))["md5"];
+  if (md5.size() != md5_bytes) return refuse(call, 400, "md5 in Upload-Metadata must be 16 bytes in base64");
+  if (!files_.direct || !files_.direct->gives_urls() || !files_.direct->needs_md5() || !granted.allows_direct)
+    return refuse(call, 409, "this server gives no URL for a checksum: upload the file with PATCH");
+  const ShardId shard = shard_of(about.conversation, cluster_.shards);
+  on_disk(
+      call, [=, this] { return files_.direct->upload_url(shard, id, about.size_bytes, md5); },
+      [this, call](std::string url) {
+        const boost::json::object body{{"direct", describe_direct_url(std::move(url))}};
+        answer(call, {200, "application/json", boost::json::serialize(body), {{"Tus-Resumable", tus_version}}});
+      });
 }
 
 void FileRequests::finish_direct(CallId call, const std::string& id, const storage::UploadAbout& about,
@@ -43,7 +61,9 @@ void FileRequests::copy_direct(CallId call, const DirectFile& source, const Conv
 void FileRequests::adopt(CallId call, const ConversationId& conversation, DirectObjects::Adoption adoption,
                          const FileAnswer& granted) {
   adoption.time_corrected_ms = granted.time_corrected_ms;
+  allow_time(call, DirectObjects::adoption_time(adoption.target.size_bytes));
   const auto then = [this, call, conversation, adoption](const absl::StatusOr<std::string>& id) {
+    at(call).begun = mono_now();  // The copy must not use up the time in which keep() retries.
     if (id.ok())
       return keep(call, {at(call).proof.user, conversation, adoption.target.size_bytes, adoption.target.hash}, *id);
     if (adoption.is_staged && absl::IsNotFound(id.status()))

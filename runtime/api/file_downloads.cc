@@ -99,13 +99,12 @@ void FileRequests::open(CallId call, const DownloadCall& file, const FileAnswer&
       call, [this, hash = file.hash] { return files_.read(hash); },
       [this, call, file, granted](std::shared_ptr<const storage::BlobReader> reader) {
         if (reader) return serve(call, file.hash, std::move(reader));
-        puller_.want({file.hash, granted.size_bytes, granted.at});
-        if (again_later(call, [this, call, file, granted] { open(call, file, granted); })) return;
-        refuse(call, {call, unavailable, "the file is still being copied to this node: try again", 2'000, 0, {}});
+        await_arrival(call, file.hash, granted, [this, call, file, granted] { open(call, file, granted); });
       });
 }
 
 void FileRequests::serve(CallId call, const std::string& hash, std::shared_ptr<const storage::BlobReader> reader) {
+  at(call).allowed.reset();
   const auto download = std::make_shared<Download>();
   download->hash = hash;
   download->reader = std::move(reader);

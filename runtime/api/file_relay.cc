@@ -50,6 +50,9 @@ bool FileRequests::relay_to_holder(CallId call, const std::string& id) {
     header.set_value(std::string(exchange.request.field(name)));
   }
   exchange.on_bytes = [this, call](std::string bytes) { relay_.send_chunk(call, std::move(bytes)); };
+  // Only the holder knows the file's size. It limits its own work, and the relay notices if it stops responding.
+  constexpr std::uint64_t s3_object_bytes_max = std::uint64_t{5} << 30;
+  if (exchange.method == "POST") server_.hold(call, DirectObjects::adoption_time(s3_object_bytes_max));
   relay_.begin(call, holder, std::move(request));
   tick_relays();
   return true;

@@ -85,9 +85,10 @@ void FileRequests::answer(CallId call, HttpResponse response) {
   if (server_.is_named(origin)) {
     response.fields.emplace_back("Access-Control-Allow-Origin", std::string(origin));
     response.fields.emplace_back("Vary", "Origin");
-    response.fields.emplace_back("Access-Control-Expose-Headers",
-                                 "Location, Upload-Offset, Upload-Length, Upload-Expires, Tus-Resumable, Tus-Version, "
-                                 "Tus-Max-Size, Tus-Extension, Chasqui-Blob, Content-Range, Retry-After");
+    response.fields.emplace_back(
+        "Access-Control-Expose-Headers",
+        "Location, Upload-Offset, Upload-Length, Upload-Expires, Tus-Resumable, Tus-Version, "
+        "Tus-Max-Size, Tus-Extension, Chasqui-Blob, Content-Range, Retry-After, Chasqui-Pending-Ms");
   }
   if (!response.body_bytes) exchanges_.erase(exchange);
   relayed_.contains(call) ? relayed_.respond(call, response) : server_.answer(call, response);

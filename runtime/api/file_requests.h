@@ -18,6 +18,7 @@
 #include <boost/json/object.hpp>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -68,7 +69,8 @@ class FileRequests {
     std::function<void(std::string)> on_bytes;
     std::function<void()> on_written;
     MonoTime begun;
-    bool has_asked = false;  // the node has seen this request, and has counted it if necessary
+    std::optional<Duration> allowed;  // see allow_time()
+    bool has_asked = false;           // the node has seen this request, and has counted it if necessary
   };
   static constexpr std::uint32_t unavailable = 14;  // client::UNAVAILABLE
   static constexpr const char* tus_version = "1.0.0";
@@ -91,6 +93,14 @@ class FileRequests {
   // After a pause, if nobody has given up until then; false: it has taken too long.
   [[nodiscard]] bool again_later(CallId call, std::function<void()> again);
   [[nodiscard]] Exchange& at(CallId call) { return exchanges_.at(call.value()); }
+
+  // file_pending.cc
+  // The request waits for work that may take `time`, and that continues without it. A client that polls is soon told
+  // so.
+  void allow_time(CallId call, Duration time);
+  void answer_pending(CallId call);
+  // Fetches a file that this node lacks, and calls `again` after a pause, unless the request has waited for too long.
+  void await_arrival(CallId call, const std::string& hash, const FileAnswer& granted, std::function<void()> again);
 
   // file_relay.cc
   [[nodiscard]] SendRelayFrame relay_sender();
@@ -118,6 +128,7 @@ class FileRequests {
   // file_direct.cc
   [[nodiscard]] static boost::json::object describe_direct_url(std::string url);
   [[nodiscard]] DirectFile direct_file(const DownloadCall& file, const FileAnswer& granted) const;
+  void sign_checksum(CallId call, const std::string& id, const storage::UploadAbout& about, const FileAnswer& granted);
   void finish_direct(CallId call, const std::string& id, const storage::UploadAbout& about, const FileAnswer& granted);
   void copy_direct(CallId call, const DirectFile& source, const ConversationId& to);
   void adopt(CallId call, const ConversationId& conversation, DirectObjects::Adoption adoption,

@@ -17,6 +17,7 @@
 #include "net/clock.h"
 #include "net/http/http_rules.h"
 #include "net/http/routes.h"
+#include "net/transfer_time.h"
 #include "runtime/api/file_requests.h"
 #include "runtime/api/file_syntax.h"
 #include "runtime/base/logging.h"
@@ -57,7 +58,8 @@ void FileRequests::begin_upload_request(CallId call, std::string_view id) {
   }
   if (method == "POST" && !at(call).request.field("upload-metadata").empty()) {
     return with_upload(call, upload, [this, call, upload](const auto& about, const FileAnswer& granted) {
-      finish_direct(call, upload, about, granted);
+      const bool has_md5 = metadata_of(at(call).request.field("upload-metadata")).contains("md5");
+      has_md5 ? sign_checksum(call, upload, about, granted) : finish_direct(call, upload, about, granted);
     });
   }
   if (method != "DELETE") return refuse(call, 405, "method not allowed: an upload supports HEAD, PATCH and DELETE");
@@ -99,7 +101,9 @@ void FileRequests::create(CallId call) {
         [this, about, gives_url = wants_url && granted.allows_direct]() -> absl::StatusOr<HttpResponse> {
           CHASQUI_ASSIGN(id, files_.uploads->begin(about, cluster_.node));
           boost::json::object body;
-          if (gives_url) {
+          if (gives_url && files_.direct->needs_md5()) {
+            body["direct_needs_md5"] = true;
+          } else if (gives_url) {
             const ShardId shard = shard_of(about.conversation, cluster_.shards);
             body["direct"] = describe_direct_url(files_.direct->upload_url(shard, id, about.size_bytes));
           }
@@ -131,9 +135,8 @@ void FileRequests::copy_here(CallId call, const DownloadCall& from, const Conver
       call, [this, hash = from.hash] { return files_.blobs->hold(hash); },
       [this, call, from, to, granted](bool is_here) {
         if (is_here) return keep(call, {at(call).proof.user, to, granted.size_bytes, from.hash});
-        puller_.want({from.hash, granted.size_bytes, granted.at});
-        if (again_later(call, [this, call, from, to, granted] { copy_here(call, from, to, granted); })) return;
-        refuse(call, {call, unavailable, "the file is still being copied to this node: try again", 2'000, 0, {}});
+        await_arrival(call, from.hash, granted,
+                      [this, call, from, to, granted] { copy_here(call, from, to, granted); });
       });
 }
 
@@ -154,6 +157,7 @@ void FileRequests::with_upload(CallId call, const std::string& id, OnUpload then
 
 void FileRequests::say_offset(CallId call, const std::string& id, const storage::UploadAbout& about) {
   if (!about.hash.empty()) return keep(call, about);
+  allow_time(call, time_for_bytes(about.size_bytes));  // After a restart, the received bytes are hashed again.
   on_disk(
       call,
       [this, id]() -> std::optional<std::uint64_t> {
@@ -255,6 +259,7 @@ void FileRequests::end_patch(CallId call, const std::shared_ptr<Patch>& patch) {
 
 // The last byte is here: under its hash first, then with the conversation.
 void FileRequests::finish(CallId call, const std::string& id, const storage::UploadAbout& about) {
+  allow_time(call, time_for_bytes(about.size_bytes));
   on_disk(
       call,
       [this, id]() -> absl::StatusOr<std::string> {
@@ -275,9 +280,11 @@ void FileRequests::finish(CallId call, const std::string& id, const storage::Upl
 
 // Answered once messages may name it, so that who has brought a file can send it at once.
 void FileRequests::keep(CallId call, const storage::UploadAbout& about, const std::string& direct_id) {
+  allow_time(call, time_for_bytes(about.size_bytes));
   const KeepCall kept_file{about.conversation, about.hash, about.size_bytes, direct_id};
   ask(call, kept_file, [this, call, about, direct_id](const FileAnswer& kept) {
     if (kept.code == unavailable && again_later(call, [=, this] { keep(call, about, direct_id); })) return;
+    if (kept.code == unavailable && direct_id.empty() && at(call).allowed) return answer_pending(call);
     if (kept.code != 0) return refuse(call, kept);
     const std::string size = absl::StrCat(about.size_bytes);
     answer(call, {at(call).method == "HEAD" ? 200U : 204U,

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/direct_object.h"
 #include "net/clock.h"
+#include "net/transfer_time.h"
 #include "runtime/base/status_macros.h"
 #include "storage/partial_blob.h"
 
@@ -43,9 +44,10 @@ std::string DirectObjects::staging_name(ShardId shard, const std::string& upload
   return absl::StrCat(folder_of(shard), "staging/", upload);
 }
 
-std::string DirectObjects::upload_url(ShardId shard, const std::string& upload, std::uint64_t size_bytes) {
+std::string DirectObjects::upload_url(ShardId shard, const std::string& upload, std::uint64_t size_bytes,
+                                      const std::string& md5) {
   ++objects_.counts().upload_urls;
-  return objects_.store().signed_url({staging_name(shard, upload), size_bytes, url_lasts_s}, access_.value());
+  return objects_.store().signed_url({staging_name(shard, upload), size_bytes, url_lasts_s, md5}, access_.value());
 }
 
 std::string DirectObjects::download_url(const DirectFile& file) {
@@ -77,17 +79,25 @@ absl::StatusOr<storage::BlobSums> DirectObjects::verify(const DirectFile& file) 
   return digest.sums();
 }
 
+Duration DirectObjects::adoption_time(std::uint64_t size_bytes) {
+  constexpr Duration queue_and_retries = seconds(600);
+  return {queue_and_retries.ns + 2 * time_for_bytes(size_bytes).ns};  // It is copied, and then read.
+}
+
 // The copy is verified instead of the source, which its uploader can still overwrite.
 absl::StatusOr<std::string> DirectObjects::copy_and_verify(const Adoption& adoption) {
   std::uint64_t random = 0;
   randombytes_buf(&random, sizeof random);
   DirectFile file = adoption.target;
-  file.id = make_direct_id(add_time_correction(now().wall.ms + recorded_within_ms, adoption.time_corrected_ms), random);
+  const std::int64_t deadline_ms = now().wall.ms + adoption_time(file.size_bytes).ns / 1'000'000 + recorded_within_ms;
+  file.id = make_direct_id(add_time_correction(deadline_ms, adoption.time_corrected_ms), random);
   const std::string name = name_of(file);
   ObjectStore& store = objects_.store();
-  CHASQUI_TRY(store.copy(adoption.source, name));
+  CHASQUI_TRY(store.copy(adoption.source, name, file.size_bytes));
   const absl::StatusOr<storage::BlobSums> sums = verify(file);
   absl::Status status = sums.ok() ? store.put(name + ".sums", object_of(sums->text())) : sums.status();
+  if (absl::IsNotFound(status))  // This is no evidence against the source.
+    status = absl::UnavailableError("the object store confirmed a copy, but does not have it");
   // The collector removes what these leave behind.
   if (!status.ok()) store.remove(name).IgnoreError();
   if (adoption.is_staged && !absl::IsUnavailable(status)) store.remove(adoption.source).IgnoreError();
@@ -116,13 +126,20 @@ void DirectObjects::adopt(Adoption adoption, Adopted done) {
   std::unique_lock lock(mutex_);
   forget_old();
   const auto [attempt, is_new] = attempts_.try_emplace(request);
-  if (const std::string id = attempt->second.id;
-      !id.empty() || attempt->second.waiting.size() == waiting_requests_max) {
+  if (const std::string id = attempt->second.id; !id.empty()) {
     lock.unlock();
-    return id.empty() ? done(busy) : done(id);
+    return done(id);
   }
-  attempt->second.waiting.push_back(std::move(done));
+  // A client that repeats its request has abandoned the earlier ones, so the oldest gives way.
+  std::vector<Adopted>& waiting = attempt->second.waiting;
+  Adopted displaced;
+  if (waiting.size() == waiting_requests_max) {
+    displaced = std::move(waiting.front());
+    waiting.erase(waiting.begin());
+  }
+  waiting.push_back(std::move(done));
   lock.unlock();
+  if (displaced) displaced(busy);
   const auto run = [this, adoption = std::move(adoption)] { finish(adoption.request, copy_and_verify(adoption)); };
   if (is_new && !verifiers_.submit(run)) finish(request, busy);
 }

@@ -48,8 +48,17 @@ class DirectObjects {
 
   // These read the credentials file, but make no request.
   [[nodiscard]] bool gives_urls() const { return access_.has_value(); }
-  [[nodiscard]] std::string upload_url(ShardId shard, const std::string& upload, std::uint64_t size_bytes);
+  [[nodiscard]] std::string upload_url(ShardId shard, const std::string& upload, std::uint64_t size_bytes,
+                                       const std::string& md5 = {});
   [[nodiscard]] std::string download_url(const DirectFile& file);
+
+  // Whether the bucket refuses an upload without Content-MD5, as it may under Object Lock.
+  [[nodiscard]] bool needs_md5() const { return needs_md5_; }
+  void set_needs_md5(bool needs_md5) { needs_md5_ = needs_md5; }
+
+  // How long adopt() may take for a file of that size.
+  [[nodiscard]] static Duration adoption_time(std::uint64_t size_bytes);
+  [[nodiscard]] absl::StatusOr<ObjectSeen> look(const std::string& name) const { return objects_.store().look(name); }
 
   // Waits for the network. NotFound or DataLoss: the object is lost.
   [[nodiscard]] absl::StatusOr<std::shared_ptr<const storage::BlobReader>> reader(const DirectFile& file);
@@ -81,6 +90,7 @@ class DirectObjects {
   ObjectFiles& objects_;
   const std::string begin_;
   const std::optional<ClientAccess> access_;
+  std::atomic<bool> needs_md5_{false};
   std::mutex mutex_;
   std::map<std::string, Attempt> attempts_;                 // by request
   std::deque<std::pair<MonoTime, std::string>> succeeded_;  // oldest first

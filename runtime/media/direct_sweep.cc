@@ -9,6 +9,7 @@
 #include "core/base/bounds.h"
 #include "core/base/direct_object.h"
 #include "net/clock.h"
+#include "net/transfer_time.h"
 
 namespace chasqui {
 namespace {
@@ -34,7 +35,11 @@ std::vector<std::string> DirectSweep::pass(std::size_t node, ShardId shard, cons
     if (parts.size() == 2 && parts[0] == "staging") {
       const auto before = previous.find(parts[1]);
       const MonoTime since = staged[parts[1]] = before == previous.end() ? now : before->second;
-      if (now - since >= staged_kept_) due.push_back(direct_.staging_name(shard, parts[1]));
+      if (now - since >= staged_kept_) {
+        const std::string object = direct_.staging_name(shard, parts[1]);
+        const absl::StatusOr<ObjectSeen> seen = direct_.look(object);  // A node may still be copying a large one.
+        if (seen.ok() && now >= since + staged_kept_ + time_for_bytes(seen->size_bytes)) due.push_back(object);
+      }
     } else if (parts.size() >= 2 && is_hex_of(parts[0], bounds::digest_bytes) && is_hex_of(parts[1], direct_id_bytes)) {
       media::DirectCollector::Object object{absl::HexStringToBytes(parts[0]), absl::HexStringToBytes(parts[1])};
       if (!rows_.has_direct_row(node, shard, object.first, object.second)) candidates.insert(std::move(object));

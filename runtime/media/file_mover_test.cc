@@ -68,7 +68,7 @@ class Objects final : public ObjectStore {
     const bool is_full = names.size() == 2;
     return ObjectPage{names, is_full, is_full ? names.back() : ""};
   }
-  absl::Status copy(const std::string& from, const std::string& to) override {
+  absl::Status copy(const std::string& from, const std::string& to, std::uint64_t /*size_bytes*/) override {
     if (!all.contains(from)) return absl::NotFoundError("none");
     all[to] = all[from];
     return absl::OkStatus();

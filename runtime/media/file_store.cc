@@ -1,5 +1,8 @@
 #include "runtime/media/file_store.h"
 
+#include <chrono>
+#include <filesystem>
+
 #include "absl/strings/escaping.h"
 #include "runtime/base/logging.h"
 
@@ -10,6 +13,18 @@ std::shared_ptr<const storage::BlobReader> FileStore::read(const std::string& ha
   if (reader.ok()) return *reader;
   if (absl::IsDataLoss(reader.status())) discard_damaged(hash);
   return objects ? objects->reader(hash) : nullptr;
+}
+
+bool FileStore::is_arriving(const std::string& hash) const {
+  namespace fs = std::filesystem;
+  const std::string name = absl::BytesToHexString(hash);
+  const auto recently = fs::file_time_type::clock::now() - std::chrono::seconds(20);
+  std::error_code error;
+  for (fs::directory_iterator part(pulled, error); !error && part != fs::directory_iterator(); part.increment(error)) {
+    const bool is_of_file = part->path().filename().string().starts_with(name);
+    if (is_of_file && part->file_size(error) > 0 && part->last_write_time(error) > recently) return true;
+  }
+  return false;
 }
 
 void FileStore::discard_damaged(const std::string& hash) const {

@@ -20,6 +20,8 @@ struct FileStore {
 
   // Here or, if it has moved, in the object store. nullptr: neither.
   [[nodiscard]] std::shared_ptr<const storage::BlobReader> read(const std::string& hash) const;
+  // Whether bytes of this file have recently come from another node or the object store. It reads the disk.
+  [[nodiscard]] bool is_arriving(const std::string& hash) const;
   // Such a file is given to nobody, and wanted from other nodes again.
   void discard_damaged(const std::string& hash) const;
 };

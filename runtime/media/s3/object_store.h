@@ -20,7 +20,7 @@ namespace chasqui {
 struct ObjectBytes {
   std::uint64_t size_bytes = 0;
   std::string sha256;  // of all of them
-  std::string md5;     // The raw digest, like sha256.
+  std::string md5;     // The raw digest, like sha256. If it is empty, no Content-MD5 is sent.
   // Fewer only at the end.
   std::function<absl::StatusOr<std::string>(std::uint64_t offset, std::uint64_t bytes)> read;
 };
@@ -38,6 +38,7 @@ struct ObjectGrant {
   std::string name;
   std::optional<std::uint64_t> upload_bytes;  // PUT exactly so many; otherwise GET
   std::int64_t lasts_s = 0;
+  std::string md5 = {};  // The raw digest that an upload must carry as Content-MD5, if it is not empty.
 };
 
 struct ObjectSeen {
@@ -49,7 +50,9 @@ struct ObjectSeen {
 struct ObjectPage {
   std::vector<std::string> names;
   bool is_truncated = false;
-  std::string next_token;  // Requests the next page if this one is truncated.
+  std::string next_token;                       // Requests the next page if this one is truncated.
+  std::vector<std::uint64_t> sizes_bytes = {};  // One for each name, or none if the store does not list them.
+  std::string bucket = {};                      // The name that the store reports, if any.
 
   // Some stores truncate a listing without a usable token. `token` is the one that requested this page.
   [[nodiscard]] bool is_dead_end(const std::string& token) const {
@@ -75,7 +78,7 @@ class ObjectStore {
   // Lists the names that start with `prefix`. `token` is empty for the first page, then the previous page's next_token.
   [[nodiscard]] virtual absl::StatusOr<ObjectPage> list(const std::string& prefix, const std::string& token) = 0;
   // Within the store. The copy has a neutral content type, whatever the source's is.
-  virtual absl::Status copy(const std::string& from, const std::string& to) = 0;
+  virtual absl::Status copy(const std::string& from, const std::string& to, std::uint64_t size_bytes) = 0;
   [[nodiscard]] virtual std::string signed_url(const ObjectGrant& grant, const ClientAccess& access) = 0;  // no request
   virtual absl::Status remove(const std::string& name) = 0;  // OK if there was none
   // Calls under way end soon, and later ones at once, as Cancelled.

@@ -18,6 +18,7 @@
 #include "core/base/percent_encoding.h"
 #include "core/base/text.h"
 #include "net/clock.h"
+#include "net/transfer_time.h"
 #include "runtime/base/logging.h"
 #include "runtime/base/running_digest.h"
 #include "runtime/media/s3/s3_retry.h"
@@ -28,8 +29,10 @@ namespace {
 
 constexpr Duration s3_connect_timeout = seconds(3);
 constexpr Duration s3_bulk_connect_timeout = seconds(15);  // The resolver repeats a query after 5 s.
-constexpr Duration s3_call_timeout = seconds(20);          // It does not apply to uploads or bulk transfers.
-constexpr Duration s3_stall_timeout = seconds(60);         // An upload gets its response only when all of it is stored.
+// The next three grow with the size of the object.
+constexpr Duration s3_call_timeout = seconds(20);  // It does not apply to uploads or bulk transfers.
+constexpr Duration s3_stall_timeout = seconds(60);
+constexpr Duration s3_copy_timeout = seconds(600);  // It ends a copy that only sends keep-alive spaces.
 constexpr std::uint64_t s3_piece_bytes = 1 << 20;
 constexpr std::uint64_t s3_answer_bytes_max = 4 << 20;  // of what is no part of an object
 constexpr std::size_t s3_idle_clients_max = 16;
@@ -70,6 +73,7 @@ struct S3Store::Call {
   std::uint64_t bytes_max = s3_answer_bytes_max;
   const ObjectBytes* body = nullptr;
   std::string copy_source = {};
+  std::uint64_t object_bytes = 0;  // that the store reads or writes for this call
 };
 
 S3Store::S3Store(S3Address address, std::string region, std::string key_file, S3Keys keys, std::string ca_file,
@@ -132,7 +136,8 @@ absl::Status S3Store::attempt(const Call& call, Reply& reply) {
   const S3Keys keys = key_file_.current();
   if (!keys.session_token.empty()) request.fields["x-amz-security-token"] = keys.session_token;
   // AWS requires a checksum for uploads to a bucket with Object Lock retention.
-  if (call.body != nullptr) request.fields["content-md5"] = absl::Base64Escape(call.body->md5);
+  if (call.body != nullptr && !call.body->md5.empty())
+    request.fields["content-md5"] = absl::Base64Escape(call.body->md5);
   if (!call.copy_source.empty()) {
     request.fields.insert({{"content-type", "application/octet-stream"},
                            {"x-amz-copy-source", call.copy_source},
@@ -157,18 +162,38 @@ absl::Status S3Store::attempt(const Call& call, Reply& reply) {
     sent.body = s3_source(*call.body, source_status);
   } else if (!call.copy_source.empty()) {
     sent.body = std::string_view();
+    sent.timeouts.total = Duration{s3_copy_timeout.ns + time_for_bytes(call.object_bytes).ns};
   } else if (!patience_.is_bulk) {
-    sent.timeouts.total = s3_call_timeout;
+    sent.timeouts.total = Duration{s3_call_timeout.ns + time_for_bytes(call.object_bytes).ns};
+  }
+  WriteTimeout timeout(mono_now(), s3_stall_timeout, call.body != nullptr ? call.object_bytes : 0, call.object_bytes);
+  if (sent.method == "PUT") {
+    sent.timeouts.stall.reset();
+    sent.on_progress = [&](std::uint64_t sent_bytes, std::uint64_t received_bytes) {
+      return !is_stopped_ && !timeout.has_expired(mono_now(), sent_bytes, received_bytes);
+    };
   }
 
   reply = send(sent);
   if (is_stopped_) return absl::CancelledError("the server is shutting down");
   if (!source_status.ok()) return source_status;
+  if (reply.failure == curl::Failure::Stopped) {
+    reply.failure = curl::Failure::Timeout;
+    reply.reason = "a write has stalled";
+  }
   if (reply.failure == curl::Failure::TooLarge)
     return absl::DataLossError("the object store returned more data than requested");
   if (!reply.is_complete()) return unreachable(reply);
-  if (reply.status < 300) return absl::OkStatus();
-  return refusal(reply);
+  if (reply.status >= 300) return refusal(reply);
+  return call.copy_source.empty() ? absl::OkStatus() : copy_outcome(reply);
+}
+
+// S3 sends the status 200 before it copies. After a failure, the body has an error or just ends.
+absl::Status S3Store::copy_outcome(const Reply& reply) const {
+  const auto [code, message] = parse_s3_error(reply.body);
+  if (code == "NoSuchKey") return absl::NotFoundError("there is no such object");
+  if (!code.empty()) return away(absl::StrCat("failed to copy an object: ", code, ": ", message));
+  return is_s3_copy_result(reply.body) ? absl::OkStatus() : away("did not confirm the copy of an object");
 }
 
 S3Store::Reply S3Store::send(const curl::Request& request) {
@@ -224,6 +249,7 @@ absl::Status S3Store::refusal(const Reply& reply) const {
 absl::Status S3Store::put(const std::string& name, const ObjectBytes& bytes) {
   Call call{"PUT", name};
   call.body = &bytes;
+  call.object_bytes = bytes.size_bytes;
   return perform(call).status();
 }
 
@@ -242,6 +268,7 @@ absl::StatusOr<std::string> S3Store::get(const std::string& name, std::uint64_t 
   Call call{"GET", name};
   call.range = absl::StrCat("bytes=", offset, "-", offset + bytes - 1);
   call.bytes_max = std::max(bytes, s3_answer_bytes_max);  // of a refusal, too
+  call.object_bytes = bytes;
   absl::StatusOr<Reply> reply = perform(call);
   if (!reply.ok()) return reply.status();
   if (reply->body.size() == bytes) return std::move(reply->body);
@@ -250,7 +277,7 @@ absl::StatusOr<std::string> S3Store::get(const std::string& name, std::uint64_t 
 
 absl::StatusOr<std::string> S3Store::get_all(const std::string& name, std::uint64_t bytes_max) {
   Call call{"GET", name};
-  call.bytes_max = bytes_max;
+  call.bytes_max = call.object_bytes = bytes_max;
   absl::StatusOr<Reply> reply = perform(call);
   if (!reply.ok()) return reply.status();
   return std::move(reply->body);
@@ -269,16 +296,23 @@ absl::StatusOr<ObjectPage> S3Store::list(const std::string& prefix, const std::s
                    " returned an invalid object listing; check that media.object_store is the URL of a bucket"));
 }
 
-absl::Status S3Store::copy(const std::string& from, const std::string& to) {
-  const std::string bucket =
-      address_.path.empty() ? "/" + address_.host.substr(0, address_.host.find('.')) : address_.path;
+// A host name does not show where the bucket's name ends, because that name may contain dots. A listing states it.
+absl::StatusOr<std::string> S3Store::bucket_path(const std::string& listable_prefix) {
+  if (const std::lock_guard lock(mutex_); !bucket_path_.empty()) return bucket_path_;
+  const absl::StatusOr<ObjectPage> page = list(listable_prefix, "");
+  if (!page.ok()) return page.status();
+  const std::lock_guard lock(mutex_);
+  bucket_path_ = "/" + (page->bucket.empty() ? address_.host.substr(0, address_.host.find('.')) : page->bucket);
+  return bucket_path_;
+}
+
+absl::Status S3Store::copy(const std::string& from, const std::string& to, std::uint64_t size_bytes) {
+  const absl::StatusOr<std::string> bucket = bucket_path(from);
+  if (!bucket.ok()) return bucket.status();
   Call call{"PUT", to};
-  call.copy_source = absl::StrCat(bucket, "/", from);
-  const absl::StatusOr<Reply> reply = perform(call);
-  if (!reply.ok()) return reply.status();
-  // S3 sends the status 200 before it copies, and reports a later failure in the body.
-  const auto [code, message] = parse_s3_error(reply->body);
-  return code.empty() ? absl::OkStatus() : away(absl::StrCat("failed to copy an object: ", code, ": ", message));
+  call.copy_source = absl::StrCat(*bucket, "/", from);
+  call.object_bytes = size_bytes;
+  return perform(call).status();
 }
 
 std::string S3Store::signed_url(const ObjectGrant& grant, const ClientAccess& access) {
@@ -289,6 +323,7 @@ std::string S3Store::signed_url(const ObjectGrant& grant, const ClientAccess& ac
                     {{"host", signed_for.host}}};
   if (grant.upload_bytes) {
     request.fields["content-length"] = absl::StrCat(*grant.upload_bytes);
+    if (!grant.md5.empty()) request.fields["content-md5"] = absl::Base64Escape(grant.md5);
   } else {
     request.query = "response-cache-control=no-store&response-content-disposition=attachment";
   }

@@ -34,7 +34,7 @@ class S3Store final : public ObjectStore {
                                                 std::uint64_t bytes) override;
   [[nodiscard]] absl::StatusOr<std::string> get_all(const std::string& name, std::uint64_t bytes_max) override;
   [[nodiscard]] absl::StatusOr<ObjectPage> list(const std::string& prefix, const std::string& token) override;
-  absl::Status copy(const std::string& from, const std::string& to) override;
+  absl::Status copy(const std::string& from, const std::string& to, std::uint64_t size_bytes) override;
   [[nodiscard]] std::string signed_url(const ObjectGrant& grant, const ClientAccess& access) override;
   absl::Status remove(const std::string& name) override;
   void stop() override { is_stopped_ = true; }
@@ -49,6 +49,8 @@ class S3Store final : public ObjectStore {
   [[nodiscard]] bool is_retried(const Reply& reply, int attempts, std::chrono::nanoseconds waited) const;
   [[nodiscard]] absl::Status unreachable(const Reply& reply) const;
   [[nodiscard]] absl::Status refusal(const Reply& reply) const;
+  [[nodiscard]] absl::Status copy_outcome(const Reply& reply) const;
+  [[nodiscard]] absl::StatusOr<std::string> bucket_path(const std::string& listable_prefix);
   [[nodiscard]] absl::Status away(const std::string& why) const;
 
   const S3Address address_;
@@ -64,6 +66,7 @@ class S3Store final : public ObjectStore {
   std::vector<std::unique_ptr<curl::Client>> idle_clients_;  // Each keeps its connection for the next call.
   std::int64_t away_until_ns_ = 0;
   std::string why_away_;
+  std::string bucket_path_ = address_.path;  // "/BUCKET", once it is known
 };
 
 }  // namespace chasqui

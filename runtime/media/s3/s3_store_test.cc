@@ -6,6 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "net/transfer_time.h"
 #include "runtime/media/s3/s3_keys.h"
 #include "runtime/media/s3/s3_retry.h"
 #include "runtime/media/s3/s3_xml.h"
@@ -114,6 +115,23 @@ TEST(S3Xml, entities_and_cdata_are_decoded) {
   const S3Error error = parse_s3_error("<Error><Code>SlowDown</Code><Message><![CDATA[a < b]]></Message></Error>");
   EXPECT_EQ(error.code, "SlowDown");
   EXPECT_EQ(error.message, "a < b");
+}
+
+TEST(S3Xml, only_a_result_confirms_a_copy) {
+  EXPECT_TRUE(is_s3_copy_result("  <?xml version=\"1.0\"?>  <CopyObjectResult><ETag>e</ETag></CopyObjectResult>"));
+  for (const char* body : {"", "<?xml version=\"1.0\"?>  ", "<CopyObjectResult><ETag>", "<html/>", "<Error/>"})
+    EXPECT_FALSE(is_s3_copy_result(body)) << body;
+}
+
+TEST(WriteTimeout, a_store_may_be_silent_for_longer_once_it_has_a_large_object) {
+  constexpr std::uint64_t size_bytes = 500'000'000;
+  const MonoTime start;
+  WriteTimeout timeout(start, seconds(60), size_bytes, size_bytes);
+  EXPECT_TRUE(timeout.has_expired(start + seconds(61), 0, 0));
+  EXPECT_FALSE(timeout.has_expired(start + seconds(100), size_bytes, 0));
+  EXPECT_FALSE(timeout.has_expired(start + seconds(660), size_bytes, 0));
+  EXPECT_TRUE(timeout.has_expired(start + seconds(661), size_bytes, 0));
+  EXPECT_FALSE(timeout.has_expired(start + seconds(661), size_bytes, 1));
 }
 
 TEST(S3Keys, a_long_session_token_is_never_truncated) {

@@ -11,6 +11,13 @@ S3Error parse_s3_error(std::string_view xml) {
   return {error.child_value("Code"), error.child_value("Message")};
 }
 
+bool is_s3_copy_result(std::string_view xml) {
+  pugi::xml_document document;
+  if (!document.load_buffer(xml.data(), xml.size())) return false;
+  // A compatible store may give the root element another name.
+  return !document.child("CopyObjectResult").empty() || !document.document_element().child("ETag").empty();
+}
+
 std::optional<ObjectPage> parse_s3_listing(std::string_view xml) {
   pugi::xml_document document;
   if (!document.load_buffer(xml.data(), xml.size())) return std::nullopt;
@@ -18,7 +25,12 @@ std::optional<ObjectPage> parse_s3_listing(std::string_view xml) {
   // A compatible store may give the root element another name.
   if (!document.child("ListBucketResult") && !result.child("IsTruncated")) return std::nullopt;
   ObjectPage page;
-  for (const pugi::xml_node object : result.children("Contents")) page.names.emplace_back(object.child_value("Key"));
+  for (const pugi::xml_node object : result.children("Contents")) {
+    page.names.emplace_back(object.child_value("Key"));
+    if (const pugi::xml_node size = object.child("Size")) page.sizes_bytes.push_back(size.text().as_ullong());
+  }
+  if (page.sizes_bytes.size() != page.names.size()) page.sizes_bytes.clear();
+  page.bucket = result.child_value("Name");
   page.is_truncated = result.child("IsTruncated").text().as_bool();
   page.next_token = result.child_value("NextContinuationToken");
   return page;

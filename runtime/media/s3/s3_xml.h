@@ -17,6 +17,9 @@ struct S3Error {
 // Both members are empty if the body is not an S3 error, such as a proxy's error page.
 [[nodiscard]] S3Error parse_s3_error(std::string_view xml);
 
+// Whether the body confirms a CopyObject request.
+[[nodiscard]] bool is_s3_copy_result(std::string_view xml);
+
 // Returns nullopt unless the body is a complete ListObjectsV2 response.
 [[nodiscard]] std::optional<ObjectPage> parse_s3_listing(std::string_view xml);
 

@@ -43,6 +43,16 @@ export class ChasquiError extends Error {
   }
 }
 
+// The server is still working on a file, and may need `allowedMs` for that in all.
+export class PendingError extends ChasquiError {
+  readonly allowedMs: number;
+
+  constructor(message: string, allowedMs: number) {
+    super('UNAVAILABLE', message);
+    this.allowedMs = allowedMs;
+  }
+}
+
 // An error as plain data, which can be stored or sent to another tab.
 export type PlainError = Pick<ChasquiError, 'code' | 'message' | 'reason'>;
 
@@ -108,6 +118,8 @@ export async function problemOf(response: Response): Promise<ChasquiError> {
   }
   const said = (name: string): string => (typeof problem[name] === 'string' ? problem[name] : '');
   const message = said('detail') || said('title') || `the server responded with HTTP ${String(response.status)}`;
+  const allowedMs = Number(response.headers.get('Chasqui-Pending-Ms'));
+  if (allowedMs > 0) return new PendingError(message, allowedMs);
   const mayPass = response.status >= 500 || response.status === 429;
   const code = said('code') in Code ? (said('code') as ErrorCode) : mayPass ? 'UNAVAILABLE' : 'UNKNOWN';
   const retryAfterMs = typeof problem['retry_after_ms'] === 'number' ? problem['retry_after_ms'] : 0;

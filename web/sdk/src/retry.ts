@@ -1,7 +1,7 @@
 // The retry policy for requests: exponential backoff with jitter, bounded in attempts and in time.
 //
 // Reconnects and queued messages are not retried here. The client core does that, and never gives up on them.
-import { ChasquiError } from './error.js';
+import { ChasquiError, PendingError } from './error.js';
 
 const firstDelayMs = 250;
 const delayMsMax = 5_000;
@@ -39,6 +39,7 @@ export class Backoff {
   readonly #signal: AbortSignal | undefined;
   #retries = 0;
   #deadlineMs = 0;
+  #pendingSinceMs: number | undefined;
 
   // No retry starts later than `budgetMs` after the first failure, or after `signal` aborts.
   constructor(budgetMs = Infinity, signal?: AbortSignal) {
@@ -49,10 +50,15 @@ export class Backoff {
   // Call this after progress. The next failure then counts as the first.
   reset(): void {
     this.#retries = 0;
+    this.#pendingSinceMs = undefined;
   }
 
   // Waits until the next attempt is due. Rethrows `error` if it is permanent or a bound is reached.
   async wait(error: unknown): Promise<void> {
+    if (error instanceof PendingError && !this.#signal?.aborted) {
+      this.#pendingSinceMs ??= performance.now();
+      if (performance.now() < this.#pendingSinceMs + error.allowedMs) return sleep(delayMs(0), this.#signal);
+    }
     if (!isTransient(error) || this.#retries === retriesMax) throw error;
     if (this.#retries === 0) this.#deadlineMs = performance.now() + this.#budgetMs;
     const waitMs = error.retryAfterMs + delayMs(this.#retries++);

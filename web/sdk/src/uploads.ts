@@ -6,17 +6,18 @@
 import { base64, idBytes, toHex } from './bytes.js';
 import { chunkBytesMax, ChunkSize } from './chunk_size.js';
 import type { Core } from './core.js';
-import { putDirectly } from './direct_upload.js';
-import { ChasquiError, problemOf } from './error.js';
+import { msForBytes, putDirectly, type Target } from './direct_upload.js';
+import { ChasquiError, PendingError, problemOf } from './error.js';
 import type { FileSource, Login, Store } from './platform.js';
 import { Backoff, delayMs, transferRetryMs } from './retry.js';
-import { ask, jsonOf, type Servers } from './servers.js';
+import { ask, jsonOf, type Servers, UnreachableError } from './servers.js';
 
 const restartsMax = 6; // per file, after the server has lost its upload
 const answerMs = 60_000; // a majority of replicas may have to take it first
 const uploadsMax = 100; // remembered
 const directPauseMs = 300_000; // after the object store has failed
-const verifiedBytesPerMsMin = 5_000;
+const verifiedBytesPerMsMin = 5_000; // at a server of version 0.2.0, which cannot be polled
+const poll = 'poll MQ=='; // The server then reports slow work on a file instead of staying silent.
 
 export type Progress = (doneBytes: number, ofBytes: number) => void;
 
@@ -54,6 +55,32 @@ interface Attempt {
 interface Links {
   url?: string;
   direct?: { url: string };
+  direct_needs_md5?: boolean;
+}
+
+async function linksIn(response: Response): Promise<Links | undefined> {
+  return (await response.json().catch(() => undefined)) as Links | undefined;
+}
+
+async function targetWithMd5({ source, signal, request }: Attempt, path: string): Promise<Target | undefined> {
+  const module = await import('./md5.js').catch(() => undefined);
+  if (!module) return undefined;
+  const md5 = await module.md5Of(source, signal);
+  const links = await linksIn(await request(path, { method: 'POST', headers: { 'Upload-Metadata': `md5 ${md5}` } }));
+  return links?.direct && { url: links.direct.url, md5 };
+}
+
+// The server copies and reads the whole file, and a repeated request joins that work. The larger the file, the longer a
+// failure is retried before all of it is sent again through a node.
+function finishDirectly({ source, hash, signal, request }: Attempt, path: string): Promise<Response> {
+  const init = { method: 'POST', headers: { 'Upload-Metadata': `hash ${base64(toHex(hash))},${poll}` } };
+  const silentMs = source.sizeBytes / verifiedBytesPerMsMin;
+  return new Backoff(Math.min(1_000 + msForBytes(source.sizeBytes), transferRetryMs), signal).run(async () => {
+    const response = await request(path, init, answerMs + silentMs);
+    if (response.headers.has('Chasqui-Blob')) return response;
+    const error = await problemOf(response);
+    throw response.status === 504 ? new PendingError(error.message, silentMs) : error;
+  });
 }
 
 function modified(): ChasquiError {
@@ -75,10 +102,13 @@ export class Uploads {
 
   // What that message names, "CONVERSATION/SEQ/HASH", without its bytes.
   async copy(server: string, login: Login, conversation: Uint8Array, file: string, signal: AbortSignal): Promise<void> {
-    const metadata = `conversation ${base64(toHex(conversation))},copy ${base64(file)}`;
+    const metadata = `conversation ${base64(toHex(conversation))},copy ${base64(file)},${poll}`;
     const headers = { Authorization: authorization(login), 'Tus-Resumable': '1.0.0', 'Upload-Metadata': metadata };
+    // This only waits for a pending copy. After a failure, the client core requests the file again.
+    await new Backoff(0, signal).run(async () => {
     const response = await ask(server, '/v1/uploads', { method: 'POST', headers, signal }, answerMs);
     if (response.status !== 204) throw await problemOf(response);
+});
   }
 
   // Uploads the file and returns its hash. Each attempt goes to the server that the session currently uses.
@@ -112,7 +142,7 @@ export class Uploads {
   async #resume(attempt: Attempt): Promise<Response> {
     const path = await this.#location(attempt.key);
     if (path === undefined) return this.#start(attempt);
-    const response = await attempt.request(path, { method: 'HEAD' });
+    const response = await attempt.request(path, { method: 'HEAD', headers: { 'Upload-Metadata': poll } });
     if (response.headers.has('Chasqui-Blob')) return response;
     if (response.ok) return this.#sendChunks(attempt, path, Number(response.headers.get('Upload-Offset') ?? 0));
     if (response.status >= 500 || response.status === 429) throw await problemOf(response);
@@ -133,17 +163,20 @@ export class Uploads {
     const path = response.headers.get('Location');
     if (response.status !== 201 || path === null) throw await problemOf(response);
     await this.#remember(key, path);
-    const url = ((await response.json().catch(() => undefined)) as Links | undefined)?.direct?.url;
-    return (url ? await this.#sendDirectly(attempt, path, url) : undefined) ?? this.#sendChunks(attempt, path, 0);
+    const links = await linksIn(response);
+    const target = links?.direct_needs_md5 ? await targetWithMd5(attempt, path) : links?.direct;
+    return (target && (await this.#sendDirectly(attempt, path, target))) ?? this.#sendChunks(attempt, path, 0);
   }
 
   // Returns undefined if the file must go through the node instead.
-  async #sendDirectly(attempt: Attempt, path: string, url: string): Promise<Response | undefined> {
-    const { source, hash, progress, signal, request } = attempt;
-    if (await putDirectly(url, source, (sentBytes) => progress(sentBytes, source.sizeBytes), signal)) {
-      const init = { method: 'POST', headers: { 'Upload-Metadata': `hash ${base64(toHex(hash))}` } };
-      const response = await request(path, init, answerMs + source.sizeBytes / verifiedBytesPerMsMin);
-      if (response.headers.has('Chasqui-Blob')) return response;
+  async #sendDirectly(attempt: Attempt, path: string, target: Target): Promise<Response | undefined> {
+    const { source, progress, signal } = attempt;
+    if (await putDirectly(target, source, (sentBytes) => progress(sentBytes, source.sizeBytes), signal)) {
+      try {
+        return await finishDirectly(attempt, path);
+      } catch (error) {
+        if (error instanceof UnreachableError) throw error; // The node has failed, not the store.
+      }
     }
     if (!signal.aborted) this.#directFromMs = performance.now() + directPauseMs;
     return undefined;
