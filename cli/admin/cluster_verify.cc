@@ -21,6 +21,10 @@ std::string describe_problem(const boost::json::object& problem) {
     const std::uint64_t store = number_at(problem, "store");  // a node has one for each thread
     return absl::StrCat("node ", number_at(problem, "process"), store > 1 ? absl::StrCat(", store-", store) : "");
   };
+  if (const std::string detail = string_at(problem, "detail"); !detail.empty()) {
+    if (kind != "bad_files") return absl::StrCat(node(), ": ", detail);
+    return absl::StrCat(node(), ": damaged or missing attachments: ", number_at(problem, "count"), ". ", detail);
+  }
   if (kind == "damaged_replica") return absl::StrCat(shard(), ": the replica on ", node(), " is damaged");
   if (kind == "unverified_replica") return absl::StrCat(shard(), ": the replica on ", node(), " could not be verified");
   if (kind == "shared_gap")
@@ -53,6 +57,13 @@ int await_verification(const Options& options, boost::json::object begun) {
     std::this_thread::sleep_for(std::chrono::milliseconds(250));
   }
 
+  if (status.ok() && !options.json && status->contains("objects")) {
+    const std::string line =
+        absl::StrCat("attachments in the object store: ", number_at(*status, "objects"), " looked up, ",
+                     number_at(*status, "objects_read"),
+                     " read and intact; repairs from the backup: ", number_at(*status, "object_repairs"));
+    std::fprintf(stderr, "%s\n", line.c_str());
+  }
   absl::Status outcome = status.status();
   if (status.ok() && number_at(*status, "problem_count") > 0) {
     outcome = absl::FailedPreconditionError(absl::StrCat("problems found: ", number_at(*status, "problem_count"),
@@ -61,7 +72,8 @@ int await_verification(const Options& options, boost::json::object begun) {
   if (status.ok() && options.json) {
     std::puts(boost::json::serialize(*status).c_str());
   } else if (outcome.ok()) {
-    std::puts("verified all shards and stores: no damage found");
+    std::puts(number_at(*status, "object_repairs") == 0 ? "verified all shards and stores: no damage found"
+                                                        : "verified all shards and stores: all damage was repaired");
   }
   if (outcome.ok()) return exit_done;
   report(outcome);

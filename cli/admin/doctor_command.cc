@@ -21,6 +21,7 @@
 #include "cli/ipc/session.h"
 #include "net/address.h"
 #include "net/clock.h"
+#include "net/curl/client.h"
 #include "net/curl/proxy.h"
 #include "net/http/trusted_proxies.h"
 #include "net/origin.h"
@@ -199,6 +200,38 @@ class Doctor {
     const std::int64_t skew_s = std::max({server_ms - after_ms, before_ms - server_ms, std::int64_t{0}}) / 1'000;
     record("clock", {absl::StrCat("The server's clock differs from this machine's by ", skew_s, " s."),
                      skew_s < 5 ? "" : "Enable time synchronization (NTP) on all nodes and on this machine."});
+    const boost::json::object seen = probe_json(result);
+    if (seen.contains("object_store")) record("object_store", object_store(string_at(seen, "object_store")));
+    if (seen.contains("direct_url")) record("direct_transfers", direct_transfers(string_at(seen, "direct_url")));
+  }
+
+  static Diagnosis object_store(const std::string& state) {
+    if (state == "ok") return {"The node's last test of the attachments' bucket succeeded."};
+    if (state == "unknown") return {"Not checked: the node has just started. Run this command again.", "", true};
+    return {"The node reports a problem with the attachments' bucket.",
+            "Run chasqui cluster status on a node, and follow its warning."};
+  }
+
+  // Sends the preflight request of a browser's upload, which needs no credentials and changes nothing.
+  [[nodiscard]] Diagnosis direct_transfers(const std::string& bucket) const {
+    const std::string page = normalized_origin(server_.url());
+    const curl::Result result =
+        curl::Client().send({.url = bucket + "/checks/doctor",
+                             .proxy = curl::no_proxy(),
+                             .trust = curl::TrustFiles{.ca_file = server_.ca_file, .includes_system_directory = true},
+                             .timeouts = {.total = seconds(options_.timeout_s)},
+                             .method = "OPTIONS",
+                             .headers = {"Origin: " + page, "Access-Control-Request-Method: PUT"}});
+    if (result.status == 0 || result.status >= 500) {
+      return {absl::StrCat("This client cannot reach the bucket ", bucket, ": ",
+                           result.status == 0 ? result.reason : absl::StrCat("HTTP ", result.status), "."),
+              "Check the object store, and set media.direct_url if clients reach it at another address."};
+    }
+    const std::string allowed = result.header("access-control-allow-origin");
+    if (result.status / 100 == 2 && (allowed == page || allowed == "*"))
+      return {absl::StrCat("This client reaches the bucket, which allows uploads from ", page, ".")};
+    return {absl::StrCat("The bucket ", bucket, " does not allow uploads from a browser at ", page, "."),
+            "Add the CORS rule of docs/operating/object_storage.md to the bucket."};
   }
 
   [[nodiscard]] Diagnosis body_limit() const {

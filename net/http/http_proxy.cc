@@ -79,13 +79,16 @@ HttpResponse HttpConnection::diagnostics(const HttpRequest& request) {
   const ClientAddress client = client_of(request);
   const TrustedProxies& proxies = server_.config_.trusted_proxies;
   ErrorCode ignored;
-  const boost::json::object body{{"client_address", address_text(client.address)},
-                                 {"client_is_trusted", proxies.contains(client.address)},
-                                 {"address_source", client.source},
-                                 {"peer_port", stream_.socket().remote_endpoint(ignored).port()},
-                                 {"peer_is_trusted", proxies.contains(address())},
-                                 {"ignored_forwarded_for", client.ignored_forwarded_for},
-                                 {"time_ms", now().wall.ms}};
+  boost::json::object body{{"client_address", address_text(client.address)},
+                           {"client_is_trusted", proxies.contains(client.address)},
+                           {"address_source", client.source},
+                           {"peer_port", stream_.socket().remote_endpoint(ignored).port()},
+                           {"peer_is_trusted", proxies.contains(address())},
+                           {"ignored_forwarded_for", client.ignored_forwarded_for},
+                           {"time_ms", now().wall.ms}};
+  const BucketDiagnostics bucket = server_.owner_.bucket_diagnostics();
+  if (!bucket.state.empty()) body["object_store"] = bucket.state;
+  if (!bucket.direct_url.empty()) body["direct_url"] = bucket.direct_url;
   return {200, "application/json", boost::json::serialize(body), {}, false};
 }
 

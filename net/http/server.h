@@ -48,6 +48,12 @@ namespace chasqui {
 // A sign that http.trusted_proxies or http.proxy_protocol does not match the proxy in front of this server.
 enum class ProxyMismatch : std::uint8_t { IgnoredForwardedFor, UnexpectedProxyHeader, MissingProxyHeader };
 
+// What /v1/diagnostics says about the attachments' bucket. An empty member is left out.
+struct BucketDiagnostics {
+  std::string state;  // "ok", "failing" or "unknown"
+  std::string direct_url;
+};
+
 class ServerOwner {
  public:
   virtual void on_session_opened(SessionId session, const Address& address) = 0;
@@ -63,6 +69,7 @@ class ServerOwner {
   virtual void on_exchange(CallId /*call*/, ExchangeRequest /*request*/) {}
   virtual void on_exchange_bytes(CallId /*call*/, std::string /*bytes*/) {}
   virtual void on_exchange_written(CallId /*call*/) {}
+  [[nodiscard]] virtual BucketDiagnostics bucket_diagnostics() { return {}; }
   // Why this server does not serve; empty: it does.
   [[nodiscard]] virtual std::vector<std::string> why_not_ready() = 0;
   // Like why_not_ready(), but without the reasons that apply to every node of a working cluster.

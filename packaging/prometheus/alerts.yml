@@ -41,6 +41,20 @@ groups:
         annotations:
           summary: "Object store operations on {{ $labels.instance }} failed in the last hour"
           action: "Read the error in the node's log, and check the credentials, the bucket's permissions and the network."
+      - alert: ChasquiBucketUnusable
+        expr: max by (instance) (chasqui_object_store_failing) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the attachments' bucket"
+          action: "Run chasqui cluster status, and follow its warning. Attachments in the bucket may be unreadable."
+      - alert: ChasquiAttachmentsLost
+        expr: max by (instance) (chasqui_object_store_lost) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has found attachments that the bucket has lost"
+          action: "Run chasqui cluster verify, which says why they cannot be put back from the backup."
       - alert: ChasquiLimitRejections
         expr: sum by (instance, limit) (increase(chasqui_limit_rejections_total[5m])) > 0
         for: 10m

@@ -115,6 +115,31 @@ tests:
               summary: "Prometheus has no Chasqui targets"
               action: "Check that the nodes exist, that service discovery finds them, and that the scrape job is named chasqui."
 
+  - name: the bucket fails and loses attachments
+    interval: 1m
+    input_series:
+      - {series: 'chasqui_object_store_failing{instance="a",node="1"}', values: "0x9 1x9 0x9"}
+      - {series: 'chasqui_object_store_lost{instance="a",node="1"}', values: "0x9 1x9 0x9"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: ChasquiBucketUnusable, exp_alerts: []}
+      - eval_time: 16m
+        alertname: ChasquiBucketUnusable
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a}
+            exp_annotations:
+              summary: "a cannot use the attachments' bucket"
+              action: "Run chasqui cluster status, and follow its warning. Attachments in the bucket may be unreadable."
+      - {eval_time: 21m, alertname: ChasquiBucketUnusable, exp_alerts: []}
+      - {eval_time: 14m, alertname: ChasquiAttachmentsLost, exp_alerts: []}
+      - eval_time: 16m
+        alertname: ChasquiAttachmentsLost
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a}
+            exp_annotations:
+              summary: "a has found attachments that the bucket has lost"
+              action: "Run chasqui cluster verify, which says why they cannot be put back from the backup."
+      - {eval_time: 21m, alertname: ChasquiAttachmentsLost, exp_alerts: []}
+
   - name: the object store fails and recovers
     interval: 1m
     input_series:

@@ -15,6 +15,14 @@ boost::json::object FileRequests::describe_direct_url(std::string url) {
   return {{"url", std::move(url)}, {"lasts_s", DirectObjects::url_lasts_s}};
 }
 
+// Anyone may ask, so this names neither the problem nor the address of a bucket that has one.
+BucketDiagnostics FileRequests::bucket_diagnostics() const {
+  if (!files_.objects) return {};
+  const BucketHealth health = files_.objects->health();
+  if (health == BucketHealth::Working) return {"ok", files_.direct->client_url()};
+  return {health == BucketHealth::Failing ? "failing" : "unknown", ""};
+}
+
 DirectFile FileRequests::direct_file(const DownloadCall& file, const FileAnswer& granted) const {
   return {shard_of(file.conversation, cluster_.shards), file.hash, granted.size_bytes, granted.direct_id};
 }
@@ -71,6 +79,7 @@ void FileRequests::adopt(CallId call, const ConversationId& conversation, Direct
     if (adoption.is_staged && absl::IsDataLoss(id.status()))
       return refuse(call, 460, "the uploaded bytes do not match their size and hash: upload the file with PATCH");
     ++files_.objects->counts().failures;
+    files_.objects->suspect(adoption.target.hash, id.status());
     logging::log(logging::Level::Warn, "cannot copy a file within the object store",
                  {{"reason", std_view(id.status().message())}});
     refuse_moved(call, id.status());
@@ -82,6 +91,7 @@ void FileRequests::adopt(CallId call, const ConversationId& conversation, Direct
 
 void FileRequests::open_direct(CallId call, const DirectFile& file) {
   const auto then = [this, call, hash = file.hash](absl::StatusOr<std::shared_ptr<const storage::BlobReader>> reader) {
+    files_.objects->suspect(hash, reader.status());
     reader.ok() ? serve(call, hash, *std::move(reader)) : refuse_moved(call, reader.status());
   };
   if (!files_.objects->submit(result_of(call, [this, file] { return files_.direct->reader(file); }, then)))

@@ -59,6 +59,7 @@ class FileRequests {
   }
   void take_relay_frame(const BlobFrame& frame);
   void answered(const FileAnswer& answer);
+  [[nodiscard]] BucketDiagnostics bucket_diagnostics() const;
 
  private:
   struct Exchange {

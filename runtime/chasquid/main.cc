@@ -34,6 +34,7 @@
 #include "runtime/config/config_text.h"
 #include "runtime/config/limits_text.h"
 #include "runtime/json_api/integrations.h"
+#include "runtime/media/bucket_probe.h"
 #include "runtime/media/s3/open_object_store.h"
 #include "runtime/process/offline_check.h"
 #include "runtime/process/process.h"
@@ -253,6 +254,8 @@ int run(Options& options) {
       if (const absl::Status status = backup::check_destination(*config); !status.ok())
         return refuse(2, absl::Status(status.code(), "backup.destination: " + std::string(status.message())));
     }
+    if (const absl::Status status = check_bucket(*config); !status.ok())
+      return refuse(2, absl::Status(status.code(), "media.object_store: " + std::string(status.message())));
     log_expiring_certificates(*config, tls->get(), *peer_tls, member);
     std::cout << "the configuration is good\n";
     return 0;

@@ -53,6 +53,11 @@ absl::Status check_object_store(const Config& config) {
                    prefix_bytes_max, " characters"));
 }
 
+std::string object_check_folder(const Config& config) {
+  const std::string prefix = tidy_prefix(config);
+  return absl::StrCat(prefix, prefix.empty() ? "" : "/", "checks/");
+}
+
 std::optional<S3Address> direct_address(const Config& config) {
   const auto address = S3Address::parse(config.direct_url.empty() ? config.object_store : config.direct_url);
   return config.direct_transfers && address.ok() ? std::optional(*address) : std::nullopt;

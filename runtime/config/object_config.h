@@ -16,6 +16,9 @@ namespace chasqui {
 // How all names of objects begin: "[PREFIX/]CLUSTER/". `cluster`: its 16 bytes.
 [[nodiscard]] std::string object_names_begin(const Config& config, const std::string& cluster);
 
+// Where --check-config writes its test objects: "[PREFIX/]checks/".
+[[nodiscard]] std::string object_check_folder(const Config& config);
+
 // Where clients reach the bucket; nullopt unless direct transfers are on.
 [[nodiscard]] std::optional<S3Address> direct_address(const Config& config);
 

@@ -154,15 +154,16 @@ absl::Status StoreMaintenance::verify_files() {
 
 void StoreMaintenance::check(bool is_requested) {
   const bool is_identity_intact = owner_.check_identity_files();
-  const auto bad_files = std::make_shared<std::uint64_t>(0);
-  const auto job = [this, is_requested, bad_files] {
-    if (is_requested) *bad_files = owner_.check_attachments(throttle_);
+  const auto attachments = std::make_shared<AttachmentCheck>();
+  const auto job = [this, is_requested, attachments] {
+    if (is_requested) *attachments = owner_.check_attachments(throttle_);
     return verify_files();
   };
-  run(job, [this, is_requested, is_identity_intact, bad_files](const absl::Status& status) {
+  run(job, [this, is_requested, is_identity_intact, attachments](const absl::Status& status) {
     if (status.ok()) record_.set_checked_ms(now().wall.ms);
-    const bool is_complete = is_identity_intact && (status.ok() || absl::IsDataLoss(status));
-    owner_.input(DiskChecked{is_requested, is_complete, absl::IsDataLoss(status), *bad_files});
+    const bool is_complete =
+        is_identity_intact && attachments->is_complete && (status.ok() || absl::IsDataLoss(status));
+    owner_.input(DiskChecked{is_requested, is_complete, absl::IsDataLoss(status), attachments->bad_files});
   });
 }
 

@@ -23,12 +23,17 @@ namespace chasqui {
 
 [[nodiscard]] ClockRecord saved_clock(const storage::NodeStore& store);
 
+struct AttachmentCheck {
+  std::uint64_t bad_files = 0;
+  bool is_complete = true;  // false if the object store could not be checked
+};
+
 class StoreMaintenance {
  public:
   struct Owner {
     std::function<void(Input)> input;  // for the node
-    // Called on the background thread during a requested check. Returns the number of bad attachments.
-    std::function<std::uint64_t(IoThrottle&)> check_attachments;
+    // Called on the background thread during a requested check.
+    std::function<AttachmentCheck(IoThrottle&)> check_attachments;
     // Called before each check or purge. Returns false if a file outside the store would prevent a restart.
     std::function<bool()> check_identity_files;
   };

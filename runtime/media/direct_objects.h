@@ -46,6 +46,10 @@ class DirectObjects {
   [[nodiscard]] std::string name_of(const DirectFile& file) const;
   [[nodiscard]] std::string staging_name(ShardId shard, const std::string& upload) const;
 
+  [[nodiscard]] std::string client_url() const {
+    return access_ ? access_->address.origin + access_->address.path : "";
+  }
+
   // These read the credentials file, but make no request.
   [[nodiscard]] bool gives_urls() const { return access_.has_value(); }
   [[nodiscard]] std::string upload_url(ShardId shard, const std::string& upload, std::uint64_t size_bytes,

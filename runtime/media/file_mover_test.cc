@@ -19,6 +19,7 @@
 #include "core/meta/placement.h"
 #include "runtime/base/running_digest.h"
 #include "runtime/media/file_keeper.h"
+#include "runtime/media/object_audit.h"
 #include "storage/testing.h"
 
 namespace chasqui::file_mover_test {
@@ -169,6 +170,36 @@ TEST(FileMover, a_file_stays_while_it_is_young_or_the_store_is_away_or_keeps_som
   t.look();
   EXPECT_FALSE(t.files.blobs->has(hash));
   EXPECT_EQ(t.files.read(hash)->read(0, 4).value(), "hola") << "it was put again";
+}
+
+TEST(ObjectAudit, runs_read_in_turn_and_only_the_right_bytes_are_put_back) {
+  Moving t;
+  t.files.pulled = t.folder / "uploads";
+  for (std::uint64_t index = 2; index < 7; ++index) t.store_row(t.keep(absl::StrCat("file ", index)), 6, index, index);
+  t.look();
+  std::string& last = t.objects->all.rbegin()->second;
+  const std::string intact = last;
+  last[0] = 'F';
+  std::string in_backup = "other!";
+  ObjectAudit audit(t.files, t.rows,
+                    {[](std::size_t, ShardId) { return true; },
+                     [&](const FileRow&, const FileSink& sink) { return sink(in_backup); }});
+  const auto run = [&](std::uint64_t reads) {
+    return audit.run(reads * ObjectAudit::read_cost_bytes_min, [](std::uint64_t) { return true; });
+  };
+  for (const std::uint64_t reads : {2U, 0U, 2U}) {
+    ASSERT_TRUE(run(reads).ok());
+    EXPECT_EQ(audit.coverage().listed, 5U);
+    EXPECT_EQ(audit.coverage().read, reads);
+    EXPECT_EQ(audit.lost(), 0U);
+  }
+  ASSERT_TRUE(run(2).ok());
+  EXPECT_EQ(audit.lost(), 1U);
+  EXPECT_EQ(last[0], 'F');
+  in_backup = intact.substr(0, 6);
+  ASSERT_TRUE(run(0).ok());
+  EXPECT_EQ(audit.lost(), 0U);
+  EXPECT_EQ(last, intact);
 }
 
 TEST(FileMover, where_no_checksum_is_told_the_object_is_read_back) {

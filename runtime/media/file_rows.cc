@@ -58,12 +58,17 @@ void FileRows::add(const storage::ReadSnapshot& snapshot, std::size_t node, Shar
   }
 }
 
-std::vector<FileRow> FileRows::of(const std::string& hash) const {
+std::vector<FileRow> FileRows::including_direct(const std::string& hash) const {
   std::vector<FileRow> rows;
   for (std::size_t node = 0; node < stores_.size(); ++node) {
     const auto snapshot = stores_[node]->store().snapshot();
     for (const ShardId shard : shards(node)) add(*snapshot, node, shard, hash, rows);
   }
+  return rows;
+}
+
+std::vector<FileRow> FileRows::of(const std::string& hash) const {
+  std::vector<FileRow> rows = including_direct(hash);
   std::erase_if(rows, [](const FileRow& row) { return !row.direct_id.empty(); });
   return rows;
 }

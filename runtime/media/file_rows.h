@@ -34,6 +34,7 @@ class FileRows {
   [[nodiscard]] media::ReadRows snapshot(std::size_t node) const;
   // All that need this file on the disk or among the moved objects, at all nodes.
   [[nodiscard]] std::vector<FileRow> of(const std::string& hash) const;
+  [[nodiscard]] std::vector<FileRow> including_direct(const std::string& hash) const;
   [[nodiscard]] bool is_named(const std::string& hash) const;
   // Whether a lookup finds the row that the entry `stored` created. A deletion needs more: core/media/retention.h.
   [[nodiscard]] bool has_row(std::size_t node, ShardId shard, const std::string& hash, RaftIndex stored) const;

@@ -17,6 +17,7 @@ namespace {
 constexpr std::size_t object_readers_max = 4;
 constexpr std::size_t reads_waiting_max = 1'000;
 constexpr std::size_t returns_waiting_max = 1'000;
+constexpr std::size_t suspects_max = 100;  // The next audit finds the others.
 constexpr std::uint64_t fetched_bytes = 1 << 20;
 static_assert(fetched_bytes % storage::sum_block_bytes == 0, "a piece can be compared with its sums");
 constexpr std::size_t fetched_kept = 32;
@@ -53,6 +54,17 @@ std::shared_ptr<const storage::BlobReader> ObjectFiles::reader(const std::string
   return std::make_shared<const storage::BlobReader>(read, absl::BytesToHexString(hash), blob->sums);
 }
 
+void ObjectFiles::suspect(const std::string& hash, const absl::Status& read) {
+  if (!absl::IsNotFound(read) && !absl::IsDataLoss(read)) return;
+  const std::lock_guard lock(mutex_);
+  if (suspects_.size() < suspects_max) suspects_.insert(hash);
+}
+
+std::set<std::string> ObjectFiles::take_suspects() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(suspects_, {});
+}
+
 // Whoever comes first fetches it, the others wait for that.
 absl::StatusOr<ObjectFiles::Piece> ObjectFiles::piece(const std::string& hash, const storage::MovedBlob& blob,
                                                       std::uint64_t number) {
@@ -79,6 +91,7 @@ absl::StatusOr<ObjectFiles::Piece> ObjectFiles::piece(const std::string& hash, c
       fetched = fetch(hash, {blob.sums, current->objects}, number);
   }
   if (!fetched.ok()) {
+    suspect(hash, fetched.status());
     const std::lock_guard lock(mutex_);
     if (const auto known = pieces_.find(key); known != pieces_.end()) {
       recent_.erase(known->second.place);

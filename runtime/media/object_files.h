@@ -34,7 +34,10 @@ struct ObjectCounts {
   std::atomic<std::uint64_t> upload_urls{0};  // these three: see direct_objects.h
   std::atomic<std::uint64_t> download_urls{0};
   std::atomic<std::uint64_t> verified{0};
+  std::atomic<std::uint64_t> repaired{0};  // objects that were put back from the backup
 };
+
+enum class BucketHealth : std::uint8_t { Unknown, Working, Failing };
 
 class ObjectFiles {
  public:
@@ -47,6 +50,12 @@ class ObjectFiles {
   // `refresh` is called if no object in the record of a moved file exists, and returns true if it has updated the
   // record. Set it before the first read.
   void on_missing_object(std::function<bool(const std::string& hash)> refresh) { refresh_ = std::move(refresh); }
+
+  // These connect the readers with bucket_monitor.h.
+  [[nodiscard]] BucketHealth health() const { return health_; }
+  void set_health(BucketHealth health) { health_ = health; }
+  void suspect(const std::string& hash, const absl::Status& read);  // if `read` suggests that the object is lost
+  [[nodiscard]] std::set<std::string> take_suspects();
 
   // One that has moved; nullptr: it has not. Its reads wait for the network: in jobs that are submitted here.
   [[nodiscard]] std::shared_ptr<const storage::BlobReader> reader(const std::string& hash);
@@ -81,6 +90,8 @@ class ObjectFiles {
   std::map<Key, Kept> pieces_;
   std::list<Key> recent_;  // the last one wanted first
   std::set<std::string> returning_;
+  std::set<std::string> suspects_;
+  std::atomic<BucketHealth> health_{BucketHealth::Unknown};
   MonoTime told_at_;  // that an object is damaged or gone
   std::atomic<bool> is_stopping_{false};
   Worker readers_;    // as many connections at most

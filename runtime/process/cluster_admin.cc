@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "net/clock.h"
+#include "runtime/cluster/bucket_warnings.h"
 #include "runtime/json_api/json_codec.h"
 
 namespace chasqui {
@@ -110,6 +111,7 @@ void ClusterAdmin::get_verification(const api::Empty& /*request*/, const Respond
     if (verification.problems_size() < problems_listed_max)
       *verification.add_problems() = verification_problem(problem);
   }
+  explain_bucket_findings(owner_.current_reports(), nodes_.peers() + 1, verification);
   respond(std::move(verification));
 }
 

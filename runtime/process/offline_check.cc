@@ -105,6 +105,13 @@ class OfflineCheck {
     std::puts(
         absl::StrCat("checked ", replicas_, " replicas, ", rows_, " rows and ", attachments_, " attachments: ", verdict)
             .c_str());
+    if (in_bucket_ > 0) {
+      std::fflush(stdout);
+      std::fputs(absl::StrCat("not checked: ", in_bucket_, in_bucket_ == 1 ? " attachment" : " attachments",
+                              " in the object store. Start the server, and run chasqui cluster verify.\n")
+                     .c_str(),
+                 stderr);
+    }
     return problems_ == 0 ? 0 : storage::exit_suspect;
   }
 
@@ -152,9 +159,15 @@ class OfflineCheck {
       for (const Row& row : page->rows) {
         verifier.add(row.key, row.value);
         const auto key = keys::parse(row.key);
-        if (!key || key->kind != keys::Kind::Blob || files_.has(key->hash) || files_.moved(key->hash).ok()) continue;
-        if (state::Blob blob; blob.ParseFromString(row.value) && !blob.direct_id().empty()) continue;
-        problem(absl::StrCat(name, "the attachment ", absl::BytesToHexString(key->hash), " is missing"));
+        if (!key || key->kind != keys::Kind::Blob) continue;
+        state::Blob blob;
+        const bool is_direct = blob.ParseFromString(row.value) && !blob.direct_id().empty();
+        if (!is_direct && files_.has(key->hash)) continue;
+        if (is_direct || files_.moved(key->hash).ok()) {
+          ++in_bucket_;
+        } else {
+          problem(absl::StrCat(name, "the attachment ", absl::BytesToHexString(key->hash), " is missing"));
+        }
       }
       more = page->more;
       if (more) range.begin = page->rows.back().key + '\0';
@@ -174,6 +187,7 @@ class OfflineCheck {
   std::uint64_t replicas_ = 0;
   std::uint64_t rows_ = 0;
   std::uint64_t attachments_ = 0;
+  std::uint64_t in_bucket_ = 0;
   std::uint64_t problems_ = 0;
 };
 

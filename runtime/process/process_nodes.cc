@@ -113,6 +113,7 @@ absl::Status ProcessNodes::listen() {
 
 void ProcessNodes::run() {
   begin_to_keep_files();
+  start_bucket_monitor();
   for (std::size_t place = 1; place < reactors_.size(); place++) {
     threads_.emplace_back([this, place] { reactors_[place]->run(); });
   }
@@ -138,6 +139,7 @@ void ProcessNodes::run() {
     files_.objects->stop();
     files_.direct->stop();
     file_mover_->stop();
+    stop_bucket_monitor();
   }
   file_keeper_->stop();
   files_timer_.reset();
@@ -269,7 +271,9 @@ void ProcessNodes::gather(std::function<void(Metrics::Stats)> done) {
                                                   {"failed", counts.failures.load()},
                                                   {"upload_urls", counts.upload_urls.load()},
                                                   {"download_urls", counts.download_urls.load()},
-                                                  {"verified", counts.verified.load()}};
+                                                  {"verified", counts.verified.load()},
+                                                  {"repaired", counts.repaired.load()}};
+                     add_bucket_stats((*all)[0]);
                    }
                    if (has_peer_stats()) {
                      const PeerLinks::Stats links = exchange_->links().stats();

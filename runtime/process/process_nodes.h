@@ -31,6 +31,7 @@
 #include "runtime/config/config.h"
 #include "runtime/config/machine.h"
 #include "runtime/json_api/integrations.h"
+#include "runtime/media/bucket_monitor.h"
 #include "runtime/media/file_keeper.h"
 #include "runtime/media/file_mover.h"
 #include "runtime/media/file_rows.h"
@@ -75,10 +76,8 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   void compare_files(std::size_t place, CompareBlobs compare) override {
     file_keeper_->look_at(place, compare.shard, compare.is_question);
   }
-  [[nodiscard]] std::uint64_t check_attachments(IoThrottle& throttle) override {
-    return file_keeper_->check_all(throttle);
-  }
-  [[nodiscard]] bool check_identity_files() override;  // process_identity.cc
+  [[nodiscard]] AttachmentCheck check_attachments(IoThrottle& throttle) override;  // process_bucket.cc
+  [[nodiscard]] bool check_identity_files() override;                              // process_identity.cc
   void on_node_done(std::size_t place) override;
   [[nodiscard]] bool are_all_done() const override { return done_ == reactors_.size(); }
   void on_signal_stop() override;
@@ -120,6 +119,11 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   void log_warnings();   // repeats itself
   void measure_cells();  // repeats itself
   void add_warning_stats(boost::json::object& stats) const;
+
+  // process_bucket.cc
+  void start_bucket_monitor();
+  void stop_bucket_monitor();
+  void add_bucket_stats(boost::json::object& stats) const;
 
   // process_integrity.cc
   [[nodiscard]] std::size_t processes() const;  // in the cluster, including this one
@@ -169,6 +173,8 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   std::unique_ptr<Watchdog> watchdog_;
   std::unique_ptr<FileMover> file_mover_;  // none: there is no object store
   std::unique_ptr<FileKeeper> file_keeper_;
+  absl::StatusOr<backup::Repository> repair_source_;
+  std::unique_ptr<BucketMonitor> bucket_monitor_;  // null without an object store
   const LocalNodes nodes_{plan_, map_, placement_, stores_, reactors_};
   BackupDriver backup_{config_, nodes_, [this] { return are_all_ready(); }};
   ClusterAdmin admin_{config_, nodes_, backup_, *this};

@@ -10,6 +10,7 @@
 #include "net/clock.h"
 #include "net/tls/certificate_files.h"
 #include "runtime/base/logging.h"
+#include "runtime/cluster/bucket_warnings.h"
 #include "runtime/cluster/own_report.h"
 #include "runtime/process/process_nodes.h"
 
@@ -50,6 +51,7 @@ void ProcessNodes::update_report() {
   const bool uses_certificates = !member_ || std::ranges::any_of(plan_.others, has_certificate);
   report_ = make_own_report(config_, tls_.get(), uses_certificates ? peer_tls_.get() : nullptr);
   cell_load_.add_to(report_);
+  if (bucket_monitor_) *report_.mutable_object_store() = bucket_monitor_->report();
   if (exchange_) exchange_->links().set_report(report_);
 }
 
@@ -69,6 +71,7 @@ StatusWarnings ProcessNodes::warnings() const {
   const NodeReports reports = current_reports();
   StatusWarnings all;
   add_certificate_warnings(reports, now().wall, all);
+  add_bucket_warnings(reports, all);
   add_setting_warnings(reports, plan_.process, all);
   return all;
 }

@@ -101,7 +101,9 @@ Reactor::Reactor(const Config& config, NodeSeat seat, storage::NodeStore& store,
           store, flush_bytes_for(store.disk().disk_bytes()), [this](Pressure pressure) { post(pressure); }, failed_),
       maintenance_(io_, config_.limits, store, node_,
                    {[this](Input input) { inputs_.push_back(std::move(input)); },
-                    [this](IoThrottle& throttle) { return seat_.place == 0 ? owner_.check_attachments(throttle) : 0; },
+                    [this](IoThrottle& throttle) {
+                      return seat_.place == 0 ? owner_.check_attachments(throttle) : AttachmentCheck();
+                    },
                     [this] { return seat_.place != 0 || owner_.check_identity_files(); }}) {}
 
 Reactor::~Reactor() {

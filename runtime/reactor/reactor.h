@@ -69,7 +69,7 @@ class ReactorOwner {
   virtual void compare_files(std::size_t place, CompareBlobs compare) = 0;  // any thread
   virtual void on_archive_wanted(ShardId shard) = 0;                        // any thread
   // Reads all attachments, and returns how many are damaged or missing. Any thread.
-  [[nodiscard]] virtual std::uint64_t check_attachments(IoThrottle& throttle) = 0;
+  [[nodiscard]] virtual AttachmentCheck check_attachments(IoThrottle& throttle) = 0;
   // Verifies the files that identify this process in its cluster, and rewrites or logs damaged ones. Returns false if
   // one remains damaged.
   [[nodiscard]] virtual bool check_identity_files() = 0;
@@ -150,6 +150,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
     file_requests_.take_bytes(call, std::move(bytes));
   }
   void on_exchange_written(CallId call) override { file_requests_.written(call); }
+  [[nodiscard]] BucketDiagnostics bucket_diagnostics() override { return file_requests_.bucket_diagnostics(); }
   std::vector<std::string> why_not_ready() override;
   std::vector<std::string> why_node_not_ready() override;
   void on_limit_reached(LimitId limit) override { notes_.take(limit_reached(limit), mono_now()); }

@@ -110,9 +110,16 @@ constexpr Figure all_figures[] = {
     {"chasqui_backup_problems_total", MetricType::Counter, "backup_problems", 1, "kind",
      "Failed backup jobs, gaps in the archive, and attachments that this node did not have."},
     {"chasqui_object_store_total", MetricType::Counter, "object_store", 1, "event",
-     "Object store activity by kind: files moved and restored, chunks fetched, objects deleted, and failures; for "
+     "Object store activity by kind: files moved and restored, chunks fetched, objects deleted and repaired, and "
+     "failures; for "
      "direct transfers, URLs issued and copies verified. Present "
      "only if `media.object_store` is set."},
+    {"chasqui_object_store_failing", MetricType::Gauge, "object_store_failing", 1, "",
+     "1 while the node's test of the attachments' bucket or of `media.direct_url` fails. Present only if "
+     "`media.object_store` is set."},
+    {"chasqui_object_store_lost", MetricType::Gauge, "object_store_lost", 1, "",
+     "Number of attachments that are missing or damaged in the bucket, and could not be put back from the backup. "
+     "Present only if `media.object_store` is set."},
     {"chasqui_push_attempts_total", MetricType::Counter, "push_attempts", 1, "outcome",
      "Attempts to send a push notification by outcome: accepted, gone (the subscription has ended), retry or "
      "rejected."},

@@ -289,8 +289,9 @@ absl::StatusOr<ObjectPage> S3Store::list(const std::string& prefix, const std::s
   if (!token.empty()) call.query = absl::StrCat("continuation-token=", percent_encode(token), "&");
   absl::StrAppend(&call.query, "list-type=2&prefix=", percent_encode(prefix));
   const absl::StatusOr<Reply> reply = perform(call);
-  if (!reply.ok()) return reply.status();
-  if (std::optional<ObjectPage> page = parse_s3_listing(reply->body)) return *std::move(page);
+  if (!reply.ok() && !absl::IsNotFound(reply.status())) return reply.status();
+  if (std::optional<ObjectPage> page = reply.ok() ? parse_s3_listing(reply->body) : std::nullopt)
+    return *std::move(page);
   return absl::FailedPreconditionError(
       absl::StrCat("the object store ", address_.host,
                    " returned an invalid object listing; check that media.object_store is the URL of a bucket"));

@@ -60,7 +60,12 @@ function putBlob({ url, md5 }: Target, blob: Blob | undefined, onSent: OnSent, s
   });
 }
 
-async function putStream({ url, md5 }: Target, source: FileSource, onSent: OnSent, signal: AbortSignal): Promise<boolean> {
+async function putStream(
+  { url, md5 }: Target,
+  source: FileSource,
+  onSent: OnSent,
+  signal: AbortSignal,
+): Promise<boolean> {
   let offset = 0;
   const body = new ReadableStream<Uint8Array>({
     async pull(controller) {

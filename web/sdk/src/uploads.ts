@@ -106,9 +106,9 @@ export class Uploads {
     const headers = { Authorization: authorization(login), 'Tus-Resumable': '1.0.0', 'Upload-Metadata': metadata };
     // This only waits for a pending copy. After a failure, the client core requests the file again.
     await new Backoff(0, signal).run(async () => {
-    const response = await ask(server, '/v1/uploads', { method: 'POST', headers, signal }, answerMs);
-    if (response.status !== 204) throw await problemOf(response);
-});
+      const response = await ask(server, '/v1/uploads', { method: 'POST', headers, signal }, answerMs);
+      if (response.status !== 204) throw await problemOf(response);
+    });
   }
 
   // Uploads the file and returns its hash. Each attempt goes to the server that the session currently uses.

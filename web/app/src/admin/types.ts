@@ -185,6 +185,9 @@ export interface components {
       disks: number;
       disks_done: number;
       done: boolean;
+      object_repairs?: number;
+      objects?: number;
+      objects_read?: number;
       problem_count: number;
       problems: components['schemas']['VerificationProblem'][];
       shards: number;
@@ -723,6 +726,7 @@ export interface components {
     };
     VerificationProblem: {
       count?: number;
+      detail?: string;
       /** @enum {string} */
       kind:
         | 'damaged_replica'
