@@ -309,6 +309,26 @@ def grown_server(deploy: Deploy) -> None:
 
 
 @scenario
+def turn_secrets(deploy: Deploy) -> None:
+    with deploy() as site:
+        for node in (1, 2):
+            secret = site.root / f"secret-{node}"
+            secret.touch(0o600)
+            secret.write_text(f"the-secret-of-the-relay-{node}")
+            site.settings[node] = f'[calls]\nturn_urls = ["turn:127.0.0.1:3478"]\nturn_secret_file = "{secret}"'
+        site.start_and_register()
+        token = json.loads(site.cluster(1, "invite", "--address", site.peer_address(1), "--json").stdout)["token"]
+        site.cluster(2, "join", site.peer_address(1), token, "--address", site.peer_address(2))
+        site.start(2)
+        wait_for("node 1 warns", lambda: site.warnings(1) == [("setting_differs", "calls.turn_secret_file", [2])])
+        assert "the-secret" not in site.cluster(1, "status").stderr + site.log(1)
+
+        (site.root / "secret-2").write_text("the-secret-of-the-relay-1\n")
+        site.restart(2)
+        wait_for("the warning has ended", lambda: site.is_connected(1, 2) and site.warnings(1) == [])
+
+
+@scenario
 def backup_status(deploy: Deploy) -> None:
     """A stand-in for the admin socket adds each state of the backup to a real status."""
     with deploy() as site, socket.socket(socket.AF_UNIX) as listener, concurrent.futures.ThreadPoolExecutor() as pool:
