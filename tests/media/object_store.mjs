@@ -1,6 +1,7 @@
 // An S3 server (MinIO, which `check` installs), and what it holds as its owner sees it: asked with curl.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -52,6 +53,7 @@ export class ObjectStore {
       MINIO_ROOT_USER: this.id,
       MINIO_ROOT_PASSWORD: this.secret,
       MINIO_BROWSER: 'off',
+      MINIO_DOMAIN: 's3.localhost', // for buckets in the host name
       HOME: this.folder,
     };
     this.process = start('minio', process.env.MINIO, words, env);
@@ -81,6 +83,21 @@ export class ObjectStore {
   curl(words) {
     const trust = this.ca ? ['--cacert', this.ca] : [];
     return execFileSync('curl', ['-sSf', ...trust, ...words], { maxBuffer: 1 << 28, stdio: 'pipe' });
+  }
+  enableVersioning() {
+    const enabled = '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>';
+    const digest = `x-amz-content-sha256: ${createHash('sha256').update(enabled).digest('hex')}`;
+    this.ask([
+      '-X',
+      'PUT',
+      '-H',
+      digest,
+      '-H',
+      'Content-Type: text/xml',
+      '--data',
+      enabled,
+      `${this.bucket}?versioning=`,
+    ]);
   }
   names() {
     const list = this.ask([`${this.bucket}?list-type=2`]).toString();

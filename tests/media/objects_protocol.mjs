@@ -133,19 +133,7 @@ scenario('a missing or repeated continuation token is reported, and files still 
 });
 
 scenario('deleting from a versioned bucket logs one warning', async () => {
-  const enabled = '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>';
-  const digest = `x-amz-content-sha256: ${createHash('sha256').update(enabled).digest('hex')}`;
-  store.ask([
-    '-X',
-    'PUT',
-    '-H',
-    digest,
-    '-H',
-    'Content-Type: text/xml',
-    '--data',
-    enabled,
-    `${store.bucket}?versioning=`,
-  ]);
+  store.enableVersioning();
   for (const digit of 'abc') await deleted(putUnreferenced(digit));
   assert.equal(server.log().match(/bucket is versioned.*lifecycle rule/g)?.length, 1);
 });

@@ -20,7 +20,9 @@ import { listen, parseTarget, TcpProxy } from './tcp_proxy.mjs';
  *   "reset"         Its connection is closed, and it is not forwarded.
  *   "cut"           It is forwarded, and its connection is closed halfway through the response body.
  *   "ignore range"  It is forwarded without its Range header.
- * @typedef {undefined | number | ((response: ServerResponse) => void) | 'reset' | 'cut' | 'ignore range'} Fault
+ *   a Delay         It is forwarded, and its response is withheld for that long.
+ * @typedef {{respondsAfterMs: number}} Delay
+ * @typedef {undefined | number | ((response: ServerResponse) => void) | 'reset' | 'cut' | 'ignore range' | Delay} Fault
  */
 
 /**
@@ -137,7 +139,7 @@ export class HttpProxy {
   /**
    * @param {IncomingMessage} incoming
    * @param {ServerResponse} outgoing
-   * @param {'cut' | 'ignore range' | undefined} fault
+   * @param {'cut' | 'ignore range' | Delay | undefined} fault
    */
   #forward(incoming, outgoing, fault) {
     const headers = { ...incoming.headers };
@@ -145,8 +147,10 @@ export class HttpProxy {
     const options = { ...this.#target, method: incoming.method, path: incoming.url, headers, agent: false };
     const upstream = request(options, (response) => {
       outgoing.writeHead(response.statusCode ?? 502, response.headers);
+      const pass = () => void pipeline(response, outgoing, () => undefined);
       if (fault === 'cut') sendFirstHalf(response, outgoing);
-      else pipeline(response, outgoing, () => undefined);
+      else if (typeof fault === 'object') setTimeout(pass, fault.respondsAfterMs);
+      else pass();
     });
     incoming.pipe(upstream).on('error', () => {
       incoming.unpipe(upstream).resume(); // An unread body would block the next request on this connection.
