@@ -3,7 +3,7 @@
 // After a connection the marks of those conversations are asked where something of this user's own may still be unread;
 // in a direct conversation that is known, in a group it is always asked. So they are when this device learns late of
 // something that the user said: others may have read it before, and that was told to the devices that knew. And once in
-// a while, because servers tell of marks once, and what is told while a shard's lead moves may be lost.
+// a while, because older servers do not repair lost receipts, and none are pushed for very old group messages.
 //
 // Bounds: 1,024 members of a conversation, 65,536 marks in all; what is above is told each time it comes, since nobody
 // remembers that it came before.

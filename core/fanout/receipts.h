@@ -26,7 +26,7 @@ class GroupReceipts {
 
   explicit GroupReceipts(const Limits& limits) : limits_(limits) {}
 
-  // False: too many groups wait; the members ask.
+  // False: too many groups wait.
   bool add(const ConversationId& group, const Moved& moved, Now now);
   // The groups that are due, at most `most`.
   [[nodiscard]] std::vector<Due> take(Now now, std::size_t most);

@@ -1,6 +1,7 @@
 #include "core/gateway/frames_out.h"
 
 #include "core/base/check.h"
+#include "google/protobuf/io/coded_stream.h"
 
 namespace chasqui::gateway {
 namespace {
@@ -43,6 +44,20 @@ std::string encode_push(const ConversationId& conversation, std::string_view eve
   out.reserve(frame.size() + 6);
   put_field(out, client::ServerMessage::kFramesFieldNumber, frame);
   return out;
+}
+
+Author author_of(std::string_view event) {
+  google::protobuf::io::CodedInputStream stream(reinterpret_cast<const std::uint8_t*>(event.data()),
+                                                static_cast<int>(event.size()));
+  Author author;
+  // Fields are serialized in the order of their numbers, and those up to the device are all varints.
+  while (true) {
+    const auto field = static_cast<int>(stream.ReadTag() >> 3);
+    std::uint64_t value = 0;
+    if (field == 0 || field > client::Event::kDeviceFieldNumber || !stream.ReadVarint64(&value)) return author;
+    if (field == client::Event::kSenderFieldNumber) author.user = UserId(value);
+    if (field == client::Event::kDeviceFieldNumber) author.device = DeviceId(value);
+  }
 }
 
 const std::string& PushFrames::of(const ConversationId& conversation, Seq seq, std::string_view event) {

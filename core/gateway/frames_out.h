@@ -17,6 +17,13 @@ namespace chasqui::gateway {
 // Push{conversation, event}; `event`: a serialized client.Event.
 [[nodiscard]] std::string encode_push(const ConversationId& conversation, std::string_view event);
 
+struct Author {
+  UserId user;
+  DeviceId device;
+};
+// Reads only the first fields of a serialized client.Event. Missing ones are 0.
+[[nodiscard]] Author author_of(std::string_view event);
+
 // The most recent Push frames. An event arrives once from the shard of each recipient, but is encoded only once.
 class PushFrames {
  public:

@@ -126,6 +126,7 @@ void Gateway::forget(SessionId id) {
   CHASQUI_ASSERT(missed_ >= session->missed.size() + session->recounted.size(),
                  "the heads kept for a session are counted");
   missed_ -= session->missed.size() + session->recounted.size();
+  awaited_ -= session->awaited.size();
   all_.erase(id);
   sessions_.erase(id);
 }
@@ -211,6 +212,7 @@ void Gateway::one_frame(Now now, Session& session, client::ClientFrame& frame, s
   }
   if (!admit(now, session, frame, out)) return;
   if (frame.has_logout() || frame.has_renew_device()) session.is_leaving = true;
+  if (frame.has_watch()) session.watched_until = now.mono + limit_ms(bounds::watch_ms);
   Request request;
   request.session = session.id;
   request.request_id = frame.request_id();
@@ -349,6 +351,7 @@ std::optional<Gateway::OfShard> Gateway::greet(Now now, SessionId id, std::uint6
   if (session == nullptr || session->state != Session::State::Greeting) return std::nullopt;
   session->state = answer_frame.hello().is_link() ? Session::State::Linking : Session::State::Live;
   session->version = std::max(session->version, Version(answer_frame.hello().sync().top_version()));
+  session->gap_at = now.mono;
   session->kind = account_kind_from(answer_frame.hello().account_kind());
   if (answer_frame.has_hello()) answer_frame.mutable_hello()->clear_account_kind();
   const client::HelloAnswer& hello = answer_frame.hello();
@@ -380,6 +383,7 @@ void Gateway::answer(Now now, SessionId id, std::uint64_t request_id, client::Se
   if (frame.has_sync()) session->is_paging = frame.sync().next_below() != 0;
   if (frame.has_hello()) frame.mutable_hello()->set_ping_interval_ms(limits_.ping_interval_ms);
   if (session->reads_private) strip_reads(frame, session->user);
+  if (frame.has_marks()) note_receipts(*session, frame);
   const std::unique_ptr<client::Head> counts(frame.has_accepted() ? frame.mutable_accepted()->release_counts()
                                                                   : nullptr);
   send(now, *session, encode(frame), out);
@@ -456,7 +460,7 @@ void Gateway::writable(Now now, const SessionWritable& input, Outputs& out) {
     return;
   }
   session->behind = false;
-  session->receipts_behind = 0;
+  for (const ShardId source : std::exchange(session->stale_sources, {})) mark_stale(*session, source);
 
   out.push_back(Note{NoteKind::SessionCaughtUp, {}, session->id, session->missed.size(), 0});
   if (!session->reading && session->unanswered <= limits_.session_unanswered_max / 2) {
@@ -526,8 +530,12 @@ void Gateway::push(Now now, std::span<const UserId> users, const ConversationId&
     const std::vector<SessionId>* of_user = by_user_.find(user);
     if (of_user != nullptr) ids.insert(ids.end(), of_user->begin(), of_user->end());
   }
+  const Author author = author_of(event);
   for (const SessionId id : ids) {
     Session& session = *find(id);
+    // The sending device itself gets an Accepted.
+    if (author.user == session.user && author.device != session.device)
+      await_receipts_of_push(now, session, conversation, seq);
     if (session.behind || session.state != Session::State::Live || CHASQUI_MAYBE("push_missed")) {
       CHASQUI_MARK("push_missed");
       miss(session, conversation, {{seq.value(), 0, {}}, Version(), {}}, out);
@@ -567,22 +575,18 @@ void Gateway::head_moved(Now now, UserId user, const ConversationId& conversatio
 void Gateway::receipt(Now now, UserId to, const client::Receipt& receipt, Outputs& out) {
   const std::vector<SessionId>* of_user = by_user_.find(to);
   if (of_user == nullptr) return;
-  std::string with_read;
-  std::string without;
   for (const SessionId id : *of_user) {
     Session& session = *find(id);
-    // Not kept for a session that cannot take it: a device asks for marks after Hello, and again when it wants them.
-    if (session.state != Session::State::Live || session.receipts_behind == Session::receipts_behind_max) continue;
-    if (session.behind) ++session.receipts_behind;
-    const bool hides_read = session.reads_private && UserId(receipt.user()) != to;
-    std::string& bytes = hides_read ? without : with_read;
-    if (bytes.empty()) {
-      client::ServerFrame frame;
-      *frame.mutable_receipt() = receipt;
-      if (hides_read) frame.mutable_receipt()->set_read_seq(0);
-      bytes = encode(frame);
+    if (session.state != Session::State::Live) continue;  // A device requests the watermarks after Hello.
+    if (session.behind) {
+      mark_gap(now, session, receipt.conversation());
+      continue;
     }
-    send(now, session, bytes, out);
+    client::ServerFrame frame;
+    *frame.mutable_receipt() = receipt;
+    if (session.reads_private && UserId(receipt.user()) != to) frame.mutable_receipt()->set_read_seq(0);
+    note_receipts(session, frame);
+    send(now, session, encode(frame), out);
   }
 }
 
@@ -591,7 +595,13 @@ void Gateway::ephemeral(Now now, const std::vector<SessionId>& sessions, const c
   std::string bytes;
   for (const SessionId id : sessions) {
     Session* session = find(id);
-    if (session == nullptr || session->state != Session::State::Live || session->behind) continue;
+    if (session == nullptr || session->state != Session::State::Live) continue;
+    if (session->watched_until <= now.mono) continue;  // A refresh has extended the watch at the leader.
+    if (session->behind) {
+      for (const client::Presence& presence : frame.presences().presences())
+        mark_stale(*session, shard_of(UserId(presence.user()), shards_));
+      continue;
+    }
     if (!is_of_watched(*session, frame)) {
       CHASQUI_MARK("ephemeral_unwanted");
       continue;

@@ -123,6 +123,27 @@ class Gateway {
   void replaced(UserId user, SessionId session, Outputs& out);
   [[nodiscard]] bool belongs(SessionId session, UserId user) const;
 
+  // The repair of receipts and presence (core/node/messaging/refresher.h). A *source* is a shard that pushes them.
+  //
+  // The session's user has an event at `own`. `written_after` is unset if the session is requesting the watermarks.
+  void await_receipts(SessionId session, const ConversationId& conversation, Seq own,
+                      std::optional<MonoTime> written_after);
+  void mark_session_stale(SessionId session, ShardId source);
+  void mark_user_stale(Now now, UserId user, ShardId source);
+  void mark_users_stale(Now now, ShardId home);  // all users of that shard, for all of their sources
+  // Looks at up to `sessions_max` sessions, starting at `from`. Returns where to continue, or nullopt at the end.
+  [[nodiscard]] std::optional<SessionId> mark_sources_stale(Now now, const absl::btree_set<ShardId>& sources,
+                                                            SessionId from, std::size_t sessions_max);
+  struct Stale {
+    ShardId source;
+    SessionId session;
+    bool has_written = false;  // its user, during this session
+  };
+  [[nodiscard]] std::vector<Stale> take_stale() { return std::exchange(stale_, {}); }
+  // Returns the Marks and Watch requests for `source`. Pass each response to end_refresh().
+  [[nodiscard]] std::vector<Request> begin_refresh(Now now, SessionId session, ShardId source);
+  void end_refresh(Now now, SessionId session, ShardId source, client::ServerFrame& response, Outputs& out);
+
   // The whole list for a leader.
   [[nodiscard]] std::vector<OfShard> of_shard(ShardId shard);
   [[nodiscard]] const absl::btree_map<ShardId, absl::btree_set<SessionId>>& by_shard() const { return by_shard_; }
@@ -177,6 +198,15 @@ class Gateway {
   void bad_frame(SessionId session, std::string_view message, Outputs& out);
   void forget(SessionId session);
   void check_registered(const Session& session) const;
+  void await_receipts(Session& session, const ConversationId& conversation, Seq own,
+                      std::optional<MonoTime> written_after);
+  void await_receipts_of_push(Now now, Session& session, const ConversationId& conversation, Seq own);
+  void note_receipts(Session& session, const client::ServerFrame& frame);
+  [[nodiscard]] std::vector<ShardId> sources_of(const Session& session) const;  // sorted
+  void mark_stale(Session& session, ShardId source);
+  // The session has missed a push, possibly for an event that the gateway does not know yet.
+  void mark_gap(Now now, Session& session, ShardId source);
+  void mark_gap(Now now, Session& session, const std::string& conversation);
 
   const Limits& limits_;
   const ShardCount shards_;
@@ -191,6 +221,9 @@ class Gateway {
   absl::btree_set<std::pair<MonoTime, SessionId>> expiring_;       // by Session::login_expires_at
   absl::btree_set<SessionId> all_;                                 // the keys of sessions_, in order
   std::uint64_t missed_ = 0;                                       // heads kept for all sessions
+  std::uint64_t awaited_ = 0;                                      // entries of Session::awaited in all sessions
+  std::vector<Stale> stale_;                                       // until take_stale(), which each step calls
+  MonoTime leader_changed_at_;                                     // the last call of mark_sources_stale()
   Bucket hellos_;
   Turns hello_turns_;  // of those who were not let in
   BucketTable<Address> connections_;

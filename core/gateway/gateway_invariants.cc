@@ -22,6 +22,7 @@ void check_flow(const Session& session, const Limits& limits) {
   CHASQUI_ASSERT(session.behind || is_within, "a session over its budget is behind");
   CHASQUI_ASSERT(session.missed.size() <= Session::missed_max, "a session that misses more is ended");
   CHASQUI_ASSERT(session.recounted.empty() || session.recount_due, "counts that wait have a deadline");
+  CHASQUI_ASSERT(session.stale_sources.empty() || session.behind, "a refresh waits only for a slow session");
 }
 
 void check_state(const Session& session) {
@@ -63,11 +64,14 @@ void Gateway::check_invariants() const {
   std::size_t behind = 0;
   std::size_t recounts = 0;
   std::uint64_t missed = 0;
+  std::uint64_t awaited = 0;
   for (const SessionId id : all_) {
     const std::unique_ptr<Session>* found = sessions_.find(id);
     CHASQUI_ASSERT(found != nullptr && (*found)->id == id, "a session is kept under its id");
     const Session& session = **found;
     check_state(session);
+    session.awaited.check_invariants();
+    awaited += session.awaited.size();
     check_flow(session, limits_);
     if (is_registered(session)) check_registered(session);
     CHASQUI_ASSERT(is_registered(session) || not_logged_in_.contains({session.opened_at, id}),
@@ -84,6 +88,7 @@ void Gateway::check_invariants() const {
   CHASQUI_ASSERT(registered + not_logged_in_.size() == all_.size(), "a session that is logged in frees its place");
   CHASQUI_ASSERT(behind == behind_.size() && recounts == recounts_.size(), "deadlines go with their session");
   CHASQUI_ASSERT(missed == missed_, "the heads kept for sessions are counted");
+  CHASQUI_ASSERT(awaited == awaited_, "the conversations that await receipts are counted");
   std::size_t listed = 0;
   for (const auto& [shard, sessions] : by_shard_) {
     CHASQUI_ASSERT(!sessions.empty(), "a shard without sessions here is forgotten");

@@ -15,7 +15,6 @@ constexpr std::size_t recounted_max = 256;  // conversations of one session; abo
 
 }  // namespace
 
-// Not kept for a session that cannot take it: a device asks for marks after Hello.
 void Gateway::group_receipts(Now now, std::span<const UserId> to, const client::GroupReceipts& receipts, Outputs& out) {
   std::string with_read;
   std::string without;
@@ -24,7 +23,12 @@ void Gateway::group_receipts(Now now, std::span<const UserId> to, const client::
     if (of_user == nullptr) continue;
     for (const SessionId id : *of_user) {
       Session& session = *find(id);
-      if (session.state != Session::State::Live || session.behind) continue;
+      if (session.state != Session::State::Live) continue;  // A device requests the watermarks after Hello.
+      if (session.behind) {
+        mark_gap(now, session, receipts.conversation());
+        continue;
+      }
+      session.awaited.sent(receipts);
       std::string& bytes = session.reads_private ? without : with_read;
       if (bytes.empty()) {
         client::ServerFrame frame;

@@ -21,7 +21,8 @@ Gateway::Sizes Gateway::sizes() const {
 }
 
 std::uint64_t Gateway::memory_bytes() const {
-  return sessions_.size() * (sizeof(Session) + 200) + (missed_ + connections_.size()) * 112 + rates_.memory_bytes();
+  return sessions_.size() * (sizeof(Session) + 200) + (missed_ + connections_.size()) * 112 + rates_.memory_bytes() +
+         awaited_ * sizeof(AwaitedReceipts::Entry);
 }
 
 }  // namespace chasqui::gateway

@@ -247,15 +247,26 @@ TEST_F(GatewayTest, a_proxy_on_this_machine_speaks_for_many) {
   EXPECT_TRUE(was_closed(120));
 }
 
-TEST_F(GatewayTest, a_session_that_is_behind_gets_a_bounded_number_of_receipts) {
+TEST_F(GatewayTest, a_session_that_was_behind_is_refreshed_once_for_a_message_of_another_device) {
   log_in(1, 7);
+  now.mono = now.mono + seconds(60);
   limits.push_budget_bytes_max = 1;
-  for (int round = 0; round < 2; ++round) {
-    gateway.writable(now, SessionWritable{SessionId(1), 1'000'000}, out);
-    out.clear();
-    for (int i = 0; i < 1'000; ++i) gateway.receipt(now, UserId(7), client::Receipt(), out);
-    EXPECT_EQ(sent(1).size(), 1U + Session::receipts_behind_max);  // the first one exceeds the budget
-  }
+  const ConversationId chat = ConversationId::direct(UserId(7), UserId(8));
+  client::Event event;
+  event.set_seq(5);
+  event.set_sender(7);
+  event.set_device(99);
+  gateway.push(now, UserId(7), chat, Seq(5), event.SerializeAsString(), out);
+  out.clear();
+  client::Receipt receipt;
+  receipt.set_conversation(chat.str());
+  for (int i = 0; i < 1'000; ++i) gateway.receipt(now, UserId(7), receipt, out);
+  EXPECT_TRUE(sent(1).empty());
+  EXPECT_TRUE(gateway.take_stale().empty());
+  gateway.writable(now, SessionWritable{SessionId(1), 1'000'000}, out);
+  const std::vector<Gateway::Stale> stale = gateway.take_stale();
+  ASSERT_EQ(stale.size(), 1U);
+  EXPECT_EQ(gateway.begin_refresh(now, SessionId(1), stale[0].source).at(0).frame.marks().own_seqs(0), 5U);
 }
 
 TEST_F(GatewayTest, a_session_with_64_unanswered_requests_is_not_read) {

@@ -141,6 +141,14 @@ std::vector<NodeId> Registry::nodes_of(UserId user) const {
   return nodes;
 }
 
+std::vector<NodeId> Registry::nodes() const {
+  std::vector<NodeId> all;
+  for (const auto& [id, node] : nodes_) {
+    if (!node.sessions.empty()) all.push_back(id);
+  }
+  return all;
+}
+
 Registry::Stamp Registry::stamp(NodeId id, Now now) {
   Node& node = nodes_[id];
   if (node.number == 0) node.renewed_at = now.mono;

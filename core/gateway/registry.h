@@ -63,6 +63,7 @@ class Registry {
   [[nodiscard]] std::vector<Registered> take_left() { return std::exchange(left_, {}); }
   // The nodes with sessions of this user, each once.
   [[nodiscard]] std::vector<NodeId> nodes_of(UserId user) const;
+  [[nodiscard]] std::vector<NodeId> nodes() const;  // all that have sessions
   // The number of the next Tells to that node.
   struct Stamp {
     std::uint64_t round = 0;

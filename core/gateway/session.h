@@ -18,6 +18,7 @@
 #include "core/base/index_marks.h"
 #include "core/base/now.h"
 #include "core/base/trust.h"
+#include "core/gateway/awaited_receipts.h"
 #include "core/gateway/bucket.h"
 #include "proto/client.pb.h"
 
@@ -96,8 +97,6 @@ struct Session {
   // Heads kept for a session that cannot be told now; one more ends it: it comes back and syncs.
   static constexpr std::size_t missed_max = 1024;
   static constexpr std::size_t deferred_bytes_max = 512;
-  // Receipts that are still sent each time the session is behind. They are tiny, and nothing else would replace them.
-  static constexpr std::uint16_t receipts_behind_max = 256;
 
   struct Missed {
     IndexMarks marks;
@@ -135,7 +134,6 @@ struct Session {
   bool is_leaving = false;       // its Logout or RenewDevice is under way
   bool reading = true;
   bool behind = false;
-  std::uint16_t receipts_behind = 0;
 
   MonoTime progress_at;  // when a behind session last read something
   absl::btree_map<ConversationId, Missed> missed;
@@ -159,6 +157,11 @@ struct Session {
   Bucket signals;
   std::vector<UserId> watched;   // ascending: presence and typing of others are not for it
   std::vector<UserId> to_watch;  // ascending: asked for, and not known yet whether the user has blocked them
+  MonoTime watched_until;        // when its last Watch expires
+
+  AwaitedReceipts awaited;
+  MonoTime gap_at;                     // it may have missed receipts until then
+  std::vector<ShardId> stale_sources;  // the shards to refresh from when it is no longer behind
 };
 
 }  // namespace chasqui::gateway

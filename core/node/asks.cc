@@ -30,6 +30,11 @@ void ShardAsks::ask(Now now, ShardId shard, std::shared_ptr<ShardRequest> reques
   add(now, shard, deadline, SessionAsk{std::move(request), request_id, 0}, out);
 }
 
+void ShardAsks::ask_on_behalf(Now now, ShardId shard, std::shared_ptr<ShardRequest> request, Then then, Outputs& out) {
+  const MonoTime deadline = request->deadline;
+  add(now, shard, deadline, SessionAsk{std::move(request), 0, 0, 0, std::move(then)}, out);
+}
+
 void ShardAsks::ask_parts(Now now, const gateway::Request& request, Parts parts, client::ServerFrame known,
                           Outputs& out) {
   if (parts.empty()) return gateway_.answer(now, request.session, request.request_id, known, out);
@@ -238,6 +243,11 @@ bool ShardAsks::register_session(Now now, const ShardRequest& hello, std::uint64
 }
 
 void ShardAsks::session_outcome(Now now, std::uint64_t id, SessionAsk& ask, Outcome& what, Outputs& out) {
+  if (ask.then) {
+    const Then then = std::move(ask.then);
+    asks_.erase(id);
+    return then(now, what, out);
+  }
   const RequestPtr request = ask.request;
   const std::uint64_t request_id = ask.request_id;
   const std::uint64_t round = ask.round;
@@ -272,7 +282,11 @@ void ShardAsks::session_outcome(Now now, std::uint64_t id, SessionAsk& ask, Outc
     if (again) sessions_.register_again(now, *again, out);
     return;
   }
-  if (frame->has_accepted()) accepted_.add(now.mono - request->asked_at);
+  if (frame->has_accepted()) {
+    accepted_.add(now.mono - request->asked_at);
+    if (const auto conversation = ConversationId::parse(frame->accepted().conversation()))
+      gateway_.await_receipts(request->session, *conversation, Seq(frame->accepted().seq()), request->asked_at);
+  }
   gateway_.answer(now, request->session, request_id, *frame, out);
 }
 

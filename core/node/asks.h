@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -61,6 +62,10 @@ class ShardAsks {
 
   // For a session: `request` as part_of() gives it, with its frame.
   void ask(Now now, ShardId shard, std::shared_ptr<ShardRequest> request, std::uint64_t request_id, Outputs& out);
+  // For a request that the session has not sent itself. `then` gets the outcome exactly once, possibly during this
+  // call.
+  using Then = std::function<void(Now, Outcome&, Outputs&)>;
+  void ask_on_behalf(Now now, ShardId shard, std::shared_ptr<ShardRequest> request, Then then, Outputs& out);
   // The same of several shards: what they answer, marks or presences, is put together, and `known` added.
   using Parts = std::map<ShardId, std::shared_ptr<ShardRequest>>;
   void ask_parts(Now now, const gateway::Request& request, Parts parts, client::ServerFrame known, Outputs& out);
@@ -91,6 +96,7 @@ class ShardAsks {
     std::uint64_t request_id = 0;
     std::uint64_t whole = 0;  // > 0: a part of that one
     std::uint64_t round = 0;  // of a Hello: Sessions::round() when it left
+    Then then = nullptr;      // if set, it gets the outcome instead of the session
   };
   using Body = std::variant<SessionAsk, ShardAsk>;
   // A request over several shards.

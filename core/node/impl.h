@@ -51,8 +51,10 @@
 #include "core/node/messaging/feed_exchange.h"
 #include "core/node/messaging/files.h"
 #include "core/node/messaging/gates.h"
+#include "core/node/messaging/loss_notices.h"
 #include "core/node/messaging/partial_texts.h"
 #include "core/node/messaging/receipts.h"
+#include "core/node/messaging/refresher.h"
 #include "core/node/messaging/sends.h"
 #include "core/node/messaging/session_relay.h"
 #include "core/node/peer_outbox.h"
@@ -278,7 +280,9 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   FreshReads fresh_reads_;
   ShardAsks asks_;
   Sessions sessions_;
+  LossNotices losses_;
   Receipts receipts_;
+  Refresher refresher_{config_.node, router_, gateway_, asks_, receipts_};
   Ephemeral ephemeral_;
   SessionRelay session_relay_{config_.node, shards_, gateway_, peers_, *this};
   PartialTexts partial_texts_{config_, *this};

@@ -58,6 +58,8 @@ void Node::Impl::check_invariants(std::span<const ShardId> concerned) const {
   archive_.check_invariants();
   state_check_.check_invariants();
   sessions_.check_invariants();
+  losses_.check_invariants();
+  refresher_.check_invariants();
   feed_.check_invariants();
   files_.check_invariants();
   proposals_.check_invariants();

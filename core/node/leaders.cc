@@ -77,6 +77,11 @@ void Node::Impl::correct(NodeId from, const peer::PeerFrame& frame) {
   if (frame.has_notify()) is_for(frame.notify().to_shard());
   for (const peer::RenewedShard& renewed : frame.renewal().shards()) is_for(renewed.shard());
   for (const peer::NotifyBatch& batch : frame.notifies().batches()) is_for(batch.to_shard());
+  if (!frame.receipts().losses().empty()) {  // The notices of a batch are all for one shard.
+    const peer::LossNotice& loss = frame.receipts().losses(0);
+    is_for(loss.user() == 0 ? loss.shard()
+                            : static_cast<std::uint32_t>(router_.of_user(UserId(loss.user())).shard.value()));
+  }
   if (!elsewhere.empty()) news_.tell(from, elsewhere);
 }
 
@@ -92,6 +97,8 @@ void Node::Impl::leader_known(Now now, ShardId shard, Outputs& out) {
   sessions_.register_all(now, shard, out);
   asks_.leader_moved(now, shard, out);
   feed_.leader_known(shard);
+  losses_.leader_known(now, shard);
+  refresher_.leader_known(now, shard);
 }
 
 bool Node::Impl::waits_for(ShardId shard) const {

@@ -112,8 +112,10 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
       fresh_reads_(shards_, proposals_, *this),
       asks_(config_, placement_, shards_, router_, gateway_, sessions_, peers_, *this, random_.next_64() >> 1),
       sessions_(config.node, config_, shards_, router_, gateway_, placement_, peers_, *this, random_.next_64() >> 16),
-      receipts_(config_, shards_, router_, gateway_, asks_, sessions_, peers_, *this),
-      ephemeral_(config_, shards_, router_, gateway_, asks_, peers_, *this),
+      losses_(config.node, shards_, router_, gateway_, sessions_, peers_, tick_,
+              first_8(view(blake2b_256(view(seed)))) >> 24),
+      receipts_(config_, shards_, router_, gateway_, asks_, sessions_, losses_, peers_, *this),
+      ephemeral_(config_, shards_, router_, gateway_, asks_, losses_, peers_, *this),
       gates_(router_, *this, config.limits.rate_entries_max),
       sends_(shards_, router_, *this, config.limits.rate_entries_max),
       feed_(config_, shards_, router_, sessions_, polls_, peers_, *this),
@@ -197,7 +199,11 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   if (beat_due_ <= now.mono) beat(now, out);
   sessions_.renew_due(now, out);
   if (moves_due_ <= now.mono) move_replicas(now, out);
+  receipts_.repeat_acks(now);
+  losses_.run(now);
+  refresher_.run(now, out);
   settle(now, out);
+  refresher_.collect(now);
   if (liveness_.take_news()) leadership_.tell_clock(now);
   rows_.write_due(now);
   proposals_.report_limits(out);
@@ -239,18 +245,35 @@ MonoTime Node::Impl::next_deadline() const {
   if (!started_ || is_unsettled_ || proposals_.committed() > 0) return now_;
   const MonoTime of_shards = timers_.empty() ? MonoTime::never() : timers_.begin()->first;
   // This work needs no sync, so any step does it when it is due, and it wakes the node only at a tick.
-  const MonoTime unsynced = tick_.round_up(earlier(rows_.next_deadline(), gateway_.next_recount()));
-  return std::min({of_shards, unsynced, gateway_.next_deadline(), asks_.next_deadline(), beat_due_, moves_due_,
-                   leadership_.disk_due(), state_transfer_.next_deadline(), state_check_.next_deadline(),
-                   peers_.next_deadline(), news_.next_deadline(), scrub_.next_deadline(),
-                   verifications_.next_deadline(), repair_.next_deadline(), log_trim_.next_deadline(),
-                   tasks_.next_deadline(), liveness_.next_deadline(), sessions_.next_deadline()});
+  const MonoTime unsynced =
+      tick_.round_up(std::min({rows_.next_deadline(), gateway_.next_recount(), receipts_.next_deadline()}));
+  return std::min({of_shards,
+                   unsynced,
+                   gateway_.next_deadline(),
+                   asks_.next_deadline(),
+                   beat_due_,
+                   moves_due_,
+                   leadership_.disk_due(),
+                   state_transfer_.next_deadline(),
+                   state_check_.next_deadline(),
+                   peers_.next_deadline(),
+                   news_.next_deadline(),
+                   scrub_.next_deadline(),
+                   verifications_.next_deadline(),
+                   repair_.next_deadline(),
+                   log_trim_.next_deadline(),
+                   tasks_.next_deadline(),
+                   liveness_.next_deadline(),
+                   sessions_.next_deadline(),
+                   losses_.next_deadline(),
+                   refresher_.next_deadline()});
 }
 
 std::uint64_t Node::Impl::memory_bytes() const {
   std::uint64_t bytes = gateway_.memory_bytes() + proposals_.bytes_in_flight() + files_.memory_bytes() +
                         asks_.size() * 400 + rows_.memory_bytes() + tasks_.memory_bytes() + polls_.memory_bytes() +
-                        prefetcher_.memory_bytes();
+                        prefetcher_.memory_bytes() + receipts_.memory_bytes() + losses_.memory_bytes() +
+                        refresher_.memory_bytes();
   for (const Shard* shard : shards_.held()) {
     bytes += shard->replica.memory_bytes() + shard->machine.memory_bytes();
     if (!shard->led()) continue;

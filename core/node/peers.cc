@@ -42,9 +42,7 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
     case peer::PeerFrame::kNotify: return feed_.take(now, in.from, frame.notify(), out);
     case peer::PeerFrame::kNotifies: return feed_.take(now, in.from, *frame.mutable_notifies(), out);
     case peer::PeerFrame::kNotifyAck: return feed_.take(now, frame.notify_ack());
-    case peer::PeerFrame::kReceipts:
-      for (const peer::ReceiptItem& item : frame.receipts().items()) receipts_.take(now, item, out);
-      return;
+    case peer::PeerFrame::kReceipts: return receipts_.take(now, in.from, frame.receipts(), out);
     case peer::PeerFrame::kAsks:
       for (const peer::Ask& ask : frame.asks().asks()) take(now, in.from, ask, out);
       return;
@@ -90,7 +88,7 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
     case peer::PeerFrame::kSnapshotChunk:
     case peer::PeerFrame::kSnapshotRefusal: return state_transfer_.frame(now, in.from, frame, out);
     case peer::PeerFrame::kShardHash: return state_check_.told(in.from, frame.shard_hash(), out);
-    case peer::PeerFrame::kEphemerals: return ephemeral_.take(now, frame.ephemerals(), out);
+    case peer::PeerFrame::kEphemerals: return ephemeral_.take(now, in.from, frame.ephemerals(), out);
     case peer::PeerFrame::kRelayed: return session_relay_.take(now, frame.relayed(), out);
     case peer::PeerFrame::kShardFiles: {
       Shard* shard = shards_.find(ShardId(frame.shard_files().shard()));
@@ -157,6 +155,7 @@ void Node::Impl::input(Now now, PeerReachable& in, Outputs& out) {
     return;
   }
   feature_level_.peer_runs(in.node, in.level);
+  losses_.peer_runs(in.node, in.level);
   if (feature_level_.is_older(in.node)) {  // its links refuse it too: it is as good as not there
     PeerUnreachable refused{in.node};
     return input(now, refused, out);

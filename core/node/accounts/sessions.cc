@@ -173,14 +173,14 @@ void Sessions::catch_up_all(Now now, Shard& shard, const CatchUpPtr& list,
     const auto end = sessions.begin() + static_cast<std::ptrdiff_t>(std::min(i + sessions_per_part, sessions.size()));
     catch_up(shard, list, {begin, end}, out);
   }
-  all_told(shard, list);
+  all_told(now, shard, list);
 }
 
 // One read less is under way for that list; after the last its node hears that this was all.
-void Sessions::all_told(Shard& shard, const CatchUpPtr& list) {
+void Sessions::all_told(Now now, Shard& shard, const CatchUpPtr& list) {
   CHASQUI_ASSERT(list->reads > 0, "a list is done once");
   if (--list->reads > 0) return;
-  if (list->node == config_.node) return list_done(shard.id, list->round);
+  if (list->node == config_.node) return list_done(now, shard.id, list->round);
   new_tell(shard, list->node, UserId()).set_all_told(list->round);
 }
 
@@ -213,7 +213,7 @@ void Sessions::catch_up(Shard& shard, const CatchUpPtr& list, std::vector<peer::
         if (!shard.led() || shard.replica.term() != term || done.results.size() != 3 * batch.size()) return;
         caught_up(then, shard, list, batch, done, more);
         if (!rest->empty()) catch_up(shard, list, std::move(*rest), more);
-        all_told(shard, list);
+        all_told(then, shard, list);
       },
       out);
   count_read(shard, *list, asked);
@@ -311,7 +311,7 @@ void Sessions::tell_lacking(Shard& shard, const CatchUpPtr& list, std::vector<La
           head.set_is_invitation(shard::is_invitation(row));
           head.set_is_news(true);
         }
-        all_told(shard, list);
+        all_told(then, shard, list);
       },
       out);
   count_read(shard, *list, asked);

@@ -122,7 +122,7 @@ class Sessions {
                  ReadDone& done, Outputs& out);
   void tell_lacking(Shard& shard, const CatchUpPtr& list, std::vector<Lacking> lacking, Outputs& out);
   static void count_read(Shard& shard, CatchUp& list, bool is_asked);
-  void all_told(Shard& shard, const CatchUpPtr& list);
+  void all_told(Now now, Shard& shard, const CatchUpPtr& list);
 
   [[nodiscard]] bool is_renewed(Now now, NodeId gateway, const peer::RenewedShard& renewed);
 
@@ -132,7 +132,7 @@ class Sessions {
   Told& told_by(ShardId shard);
   void leave_list(Now now, const peer::Registration& list, Outputs& out);
   void take(Now now, ShardId shard, const peer::Tell& tell, Outputs& out);
-  void list_done(ShardId shard, std::uint64_t round);
+  void list_done(Now now, ShardId shard, std::uint64_t round);
   [[nodiscard]] bool is_whole(ShardId shard) const;
   [[nodiscard]] std::vector<UserId> users_of(ShardId shard,
                                              const google::protobuf::RepeatedField<std::uint64_t>& users) const;

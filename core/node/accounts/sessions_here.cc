@@ -222,7 +222,8 @@ std::vector<UserId> Sessions::users_of(ShardId shard,
 
 void Sessions::take(Now now, ShardId shard, const peer::Tell& tell, Outputs& out) {
   // Those that concern no one user.
-  if (tell.what_case() == peer::Tell::kAllTold) return list_done(shard, tell.all_told());
+  if (tell.what_case() == peer::Tell::kAllTold) return list_done(now, shard, tell.all_told());
+  if (tell.lost_for_all()) return gateway_.mark_users_stale(now, shard);
   if (tell.has_group_told()) {
     client::ServerFrame frame;
     if (!frame.ParseFromString(tell.group_told().frame()) || !frame.has_group_receipts()) return;
@@ -251,6 +252,8 @@ void Sessions::take(Now now, ShardId shard, const peer::Tell& tell, Outputs& out
     gateway_.quiet_changed(now, user, tell.quiet(), out);
   } else if (tell.what_case() == peer::Tell::kDeviceGone) {
     gateway_.device_gone(user, DeviceId(tell.device_gone()), out);
+  } else if (tell.what_case() == peer::Tell::kLostFrom && Shards::may_exist(tell.lost_from())) {
+    gateway_.mark_user_stale(now, user, ShardId(tell.lost_from()));
   } else if (tell.has_privacy()) {
     gateway_.privacy_moved(user, tell.privacy().changes(), tell.privacy().reads_private());
   } else if (tell.has_ended()) {
@@ -258,12 +261,13 @@ void Sessions::take(Now now, ShardId shard, const peer::Tell& tell, Outputs& out
   }
 }
 
-void Sessions::list_done(ShardId shard, std::uint64_t round) {
+void Sessions::list_done(Now now, ShardId shard, std::uint64_t round) {
   Told* told = told_.find(shard);
   if (told == nullptr || told->round != round || told->catching_up == 0) return;
   if (--told->catching_up > 0) return;
   told->is_in_doubt = false;
   gateway_.caught_up(shard);
+  gateway_.mark_users_stale(now, shard);  // The index, from which they have caught up, has no receipts.
 }
 
 bool Sessions::is_whole(ShardId shard) const {

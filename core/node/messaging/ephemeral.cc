@@ -11,6 +11,7 @@
 #include "core/node.h"
 #include "core/node/accounts/sessions.h"
 #include "core/node/asks.h"
+#include "core/node/messaging/loss_notices.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/replication/prefetcher.h"
 #include "core/node/service.h"
@@ -126,14 +127,21 @@ void Ephemeral::typing(Now now, const gateway::Request& in, Outputs& out) {
   ask.set_frame(in.frame.SerializeAsString());
 }
 
-void Ephemeral::take(Now now, const peer::EphemeralBatch& batch, Outputs& out) {
+void Ephemeral::take(Now now, NodeId from, const peer::EphemeralBatch& batch, Outputs& out) {
   for (const peer::EphemeralItem& item : batch.items()) {
     client::ServerFrame frame;
     if (!frame.ParseFromString(item.frame()) || (!frame.has_presences() && !frame.has_typing())) continue;
     std::vector<SessionId> sessions;
     for (const std::uint64_t session : item.sessions()) sessions.emplace_back(session);
     tell_here(now, sessions, frame, out);
+    // A late update from a former leader may have overwritten a newer one.
+    for (const client::Presence& presence : frame.presences().presences()) {
+      const router::Route route = router_.of_user(UserId(presence.user()));
+      if (route.leader == from) continue;
+      for (const SessionId session : sessions) gateway_.mark_session_stale(session, route.shard);
+    }
   }
+  losses_.confirm(now, from, batch.number());
 }
 
 void Ephemeral::tell_here(Now now, const std::vector<SessionId>& sessions, const client::ServerFrame& frame,
@@ -311,6 +319,15 @@ void Ephemeral::tell_watchers(Now now, const std::vector<gateway::Watcher>& watc
     peer::EphemeralItem& item = *frames.back().mutable_ephemerals()->add_items();
     for (const SessionId session : sessions) item.add_sessions(session.value());
     item.set_frame(frame.SerializeAsString());
+  }
+  if (!frame.has_presences()) return;
+  const ShardId source = router_.of_user(UserId(frame.presences().presences(0).user())).shard;
+  for (const gateway::Watcher& watcher : watchers) {
+    if (watcher.node == config_.node) continue;
+    peer::PeerFrame& last = peers_.to(watcher.node).others.back();
+    CHASQUI_ASSERT(last.has_ephemerals(), "the update is in the last frame to the watcher's node");
+    last.mutable_ephemerals()->set_number(
+        losses_.track(now, watcher.node, last.ephemerals().number(), watcher.user, source));
   }
 }
 

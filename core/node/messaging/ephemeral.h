@@ -1,8 +1,8 @@
 // Presence and typing: by subscription, by the same routes as everything else, and never in a log.
 //
 // A session watches users; each user's leader keeps who watches whom of its shard (gateway/watchers.h) and tells their
-// sessions, wherever they are, who comes, goes and writes. All of it may be lost: a watch is said again, and its answer
-// says how things are.
+// sessions, wherever they are, who comes, goes and writes. Typing may be lost. Presence is read again
+// after a fault (refresher.h).
 #pragma once
 
 #include <vector>
@@ -18,6 +18,7 @@ namespace chasqui {
 
 struct NodeConfig;
 struct Shard;
+class LossNotices;
 class PeerOutbox;
 class Service;
 class ShardAsks;
@@ -26,13 +27,20 @@ class Shards;
 class Ephemeral {
  public:
   Ephemeral(const NodeConfig& config, Shards& shards, const router::Router& router, gateway::Gateway& gateway,
-            ShardAsks& asks, PeerOutbox& peers, Service& node)
-      : config_(config), shards_(shards), router_(router), gateway_(gateway), asks_(asks), peers_(peers), node_(node) {}
+            ShardAsks& asks, LossNotices& losses, PeerOutbox& peers, Service& node)
+      : config_(config),
+        shards_(shards),
+        router_(router),
+        gateway_(gateway),
+        asks_(asks),
+        losses_(losses),
+        peers_(peers),
+        node_(node) {}
 
   // Where the session is that watches, or whose person writes.
   void ask_watch(Now now, const gateway::Request& request, Outputs& out);
   void typing(Now now, const gateway::Request& request, Outputs& out);
-  void take(Now now, const peer::EphemeralBatch& batch, Outputs& out);
+  void take(Now now, NodeId from, const peer::EphemeralBatch& batch, Outputs& out);
 
   // At the leader of who is watched.
   void watch(Now now, Shard& shard, const RequestPtr& request, Outputs& out);
@@ -59,6 +67,7 @@ class Ephemeral {
   const router::Router& router_;
   gateway::Gateway& gateway_;
   ShardAsks& asks_;
+  LossNotices& losses_;
   PeerOutbox& peers_;
   Service& node_;
 };

@@ -13,8 +13,8 @@
 #include "core/node/accounts/sessions.h"
 #include "core/node/answers.h"
 #include "core/node/asks.h"
+#include "core/node/messaging/loss_notices.h"
 #include "core/node/peer_outbox.h"
-#include "core/node/replication/prefetcher.h"
 #include "core/node/service.h"
 #include "core/node/shards.h"
 #include "core/shard/gates.h"
@@ -90,78 +90,13 @@ void Receipts::ask_marks(Now now, const gateway::Request& in, Outputs& out) {
     std::shared_ptr<ShardRequest>& part = parts[router_.of_conversation(*conversation).shard];
     if (part == nullptr) part = part_of(in);
     part->frame.mutable_marks()->add_conversations(bytes);
-    part->frame.mutable_marks()->add_own_seqs(i < asked_for.own_seqs_size() ? asked_for.own_seqs(i) : 0);
+    const Seq own(i < asked_for.own_seqs_size() ? asked_for.own_seqs(i) : 0);
+    part->frame.mutable_marks()->add_own_seqs(own.value());
+    gateway_.await_receipts(in.session, *conversation, own, std::nullopt);
   }
   client::ServerFrame frame;
   frame.mutable_marks();
   asks_.ask_parts(now, in, std::move(parts), std::move(frame), out);
-}
-
-// --------------------------------------------------------------------------------------------------- into the log
-
-void Receipts::ack(Now now, gateway::Request& in, ShardId id) {
-  const router::Route route = router_.of(id);
-  if (route.here) {
-    auto request = part_of(in);
-    request->asker.node = config_.node;
-    request->frame.Swap(&in.frame);
-    return ack(now, shards_.at(id), *request, in.request_id);
-  }
-  if (!route.leader) return;
-  peer::Ask& ask = *peers_.before_tick(route.leader, now).asks.add_asks();
-  ask.set_shard(static_cast<std::uint32_t>(id.value()));
-  ask.set_user(in.user.value());
-  ask.set_device(static_cast<std::uint32_t>(in.device.value()));
-  ask.set_session(in.session.value());
-  ask.set_frame(in.frame.SerializeAsString());
-}
-
-void Receipts::ack(Now now, Shard& shard, const ShardRequest& request, std::uint64_t request_id) {
-  const client::Ack& ack = request.frame.ack();
-  const auto conversation = ConversationId::parse(ack.conversation());
-  if (!conversation || !conversation->may_have_member(request.user) || !shard.led()) return;
-  const fanout::AckOrigin origin{request.asker.node, request.session, request_id};
-  if (conversation->is_group()) {  // as if nobody looked: a group's receipts are told once a second anyway
-    if (shard.leading->marks.add(*conversation, request.user, Seq(ack.delivered_seq()), Seq(ack.read_seq()),
-                                 HistoryEpoch(ack.history_epoch()), origin, false, now, ack.read_is_private())) {
-      shards_.touch(shard.id);
-    }
-    return;
-  }
-  const UserId other = conversation->other_than(request.user);
-  // Whether a sender looks at his ticks is known where his user is led; elsewhere he is taken to.
-  const Shard* home = shards_.led(router_.of_user(other).shard);
-  const bool somebody_looks = home == nullptr || home->leading->registry.online(other);
-  if (shard.leading->marks.add(*conversation, request.user, Seq(ack.delivered_seq()), Seq(ack.read_seq()),
-                               HistoryEpoch(ack.history_epoch()), origin, somebody_looks, now, ack.read_is_private())) {
-    shards_.touch(shard.id);
-  }
-}
-
-void Receipts::propose_due(Shard& shard, Now now, bool at_once, Outputs& out) {
-  std::vector<fanout::DueMark> due;
-  shard.leading->marks.take(now, at_once, 256, due);
-  for (fanout::DueMark& mark : due) {
-    const auto conversation = ConversationId::parse(mark.command.conversation());
-    CHASQUI_ASSERT(conversation.has_value(), "the ack was checked when it came");
-    log::Command command;
-    command.mutable_mark()->Swap(&mark.command);
-    // Refused, e.g. for want of room: the device hears nothing and says it again.
-    Proposer proposer = [this, conversation = *conversation, user = UserId(command.mark().user()),
-                         acks = std::move(mark.origins)](Now then, Fate& fate, Outputs& more) {
-      const auto* const* reply = std::get_if<const shard::Reply*>(&fate);
-      if (reply == nullptr) return;
-      const auto* marked = std::get_if<shard::Marked>(*reply);
-      CHASQUI_ASSERT(marked != nullptr, "a Mark is answered with marks or refused");
-      client::ServerFrame frame;
-      frame.mutable_acked()->set_conversation(conversation.str());
-      frame.mutable_acked()->set_delivered_seq(marked->delivered.value());
-      frame.mutable_acked()->set_read_seq(marked->read.value());
-      put_new_counts(conversation, marked->counts, *frame.mutable_acked());
-      for (const fanout::AckOrigin& ack : acks) tell_acked(then, user, ack, frame, more);
-    };
-    node_.prefetcher().propose(now, shard, std::move(command), std::move(proposer), out);
-  }
 }
 
 // ------------------------------------------------------------------------------------------------------------ pushed
@@ -170,19 +105,20 @@ void Receipts::marks_moved(Now now, Shard& shard, const shard::MarksMoved& moved
   if (moved.conversation.is_group()) {
     // A group's own devices hear of what is read by the index, as of all conversations.
     const Seq above = std::min(moved.delivered_before, moved.read_told_before);
-    (void)shard.leading->receipts.add(moved.conversation,
-                                      {moved.user, above, std::max(moved.delivered, moved.read_told)}, now);
+    const fanout::GroupReceipts::Moved passed{moved.user, above, std::max(moved.delivered, moved.read_told)};
+    if (!shard.leading->receipts.add(moved.conversation, passed, now))
+      tell_unqueued(now, shard, {moved.conversation, {passed}}, out);
     shards_.touch(shard.id);
     return;
   }
   const UserId other = moved.conversation.other_than(moved.user);
-  tell(now, moved.user, receipt_of(moved.conversation, moved.user, {moved.delivered, moved.read}), out);
+  tell(now, shard.id, moved.user, receipt_of(moved.conversation, moved.user, {moved.delivered, moved.read}), out);
   if (other == moved.user || moved.is_private) return;
-  tell(now, other, receipt_of(moved.conversation, moved.user, {moved.delivered, moved.read_told}), out);
+  tell(now, shard.id, other, receipt_of(moved.conversation, moved.user, {moved.delivered, moved.read_told}), out);
 }
 
-void Receipts::tell(Now now, UserId to, const client::Receipt& receipt, Outputs& out) {
-  const router::Route route = router_.of_user(to);
+void Receipts::tell(Now now, ShardId source, UserId to, const client::Receipt& receipt, Outputs& out) {
+  const router::Route route = losses_.route(now, to, source);
   if (route.here) {
     if (Shard* shard = shards_.led(route.shard)) tell_here(now, *shard, to, receipt, out);
     return;
@@ -192,7 +128,9 @@ void Receipts::tell(Now now, UserId to, const client::Receipt& receipt, Outputs&
   if (frames.empty() || !frames.back().has_receipts() || frames.back().receipts().items_size() >= 1024) {
     frames.emplace_back();
   }
-  peer::ReceiptItem& item = *frames.back().mutable_receipts()->add_items();
+  peer::ReceiptBatch& batch = *frames.back().mutable_receipts();
+  batch.set_number(losses_.track(now, route.leader, batch.number(), to, source));
+  peer::ReceiptItem& item = *batch.add_items();
   item.set_to_user(to.value());
   item.set_conversation(receipt.conversation());
   item.set_user(receipt.user());
@@ -210,24 +148,46 @@ void Receipts::tell_here(Now now, Shard& shard, UserId to, const client::Receipt
   }
 }
 
-void Receipts::take(Now now, const peer::ReceiptItem& item, Outputs& out) {
+void Receipts::take(Now now, NodeId from, const peer::ReceiptBatch& batch, Outputs& out) {
+  bool is_complete = losses_.take(now, from, batch);
+  for (const peer::ReceiptItem& item : batch.items()) is_complete = take(now, item, out) && is_complete;
+  if (is_complete) losses_.confirm(now, from, batch.number());
+}
+
+bool Receipts::take(Now now, const peer::ReceiptItem& item, Outputs& out) {
   if (item.to_users().empty()) {
     Shard* shard = shards_.led(router_.of_user(UserId(item.to_user())).shard);
-    if (shard == nullptr) return;
+    if (shard == nullptr) return false;
     client::Receipt receipt;
     receipt.set_conversation(item.conversation());
     receipt.set_user(item.user());
     receipt.set_delivered_seq(item.delivered());
     receipt.set_read_seq(item.read());
-    return tell_here(now, *shard, UserId(item.to_user()), receipt, out);
+    tell_here(now, *shard, UserId(item.to_user()), receipt, out);
+    return true;
   }
   client::ServerFrame frame;
-  if (!frame.ParseFromString(item.frame()) || !frame.has_group_receipts()) return;
+  if (!frame.ParseFromString(item.frame()) || !frame.has_group_receipts()) return true;
   std::map<ShardId, std::vector<UserId>> by_shard;
   for (const std::uint64_t id : item.to_users()) by_shard[router_.of_user(UserId(id)).shard].emplace_back(id);
   for (const auto& [id, users] : by_shard) {
     if (Shard* shard = shards_.led(id)) tell_group_here(now, *shard, users, frame.group_receipts(), out);
   }
+  return std::ranges::all_of(by_shard, [this](const auto& entry) { return shards_.led(entry.first) != nullptr; });
+}
+
+// The queue of groups is full. If there is no room for a read either, the members' gateways must refresh.
+void Receipts::tell_unqueued(Now now, Shard& shard, const fanout::GroupReceipts::Due& due, Outputs& out) {
+  const state::Group* group = try_tell(now, shard, due, out) ? nullptr : shard.machine.group(due.group);
+  if (group == nullptr) return;
+  for (const state::Member& member : group->members()) losses_.lost(now, UserId(member.user()), shard.id);
+}
+
+bool Receipts::may_push_older(const client::MarksPage& page) const {
+  const auto is_being_read = [this](const auto& marks) {
+    return groups_being_read_.contains(ConversationId::parse(marks.conversation()).value_or(ConversationId()));
+  };
+  return std::ranges::any_of(page.receipts(), is_being_read) || std::ranges::any_of(page.counts(), is_being_read);
 }
 
 void Receipts::tell_due(Now now, Shard& shard, Outputs& out) {
@@ -304,17 +264,17 @@ void Receipts::tell_senders(Now now, const fanout::GroupReceipts::Due& due, cons
   }
   for (const auto& [bytes, told] : alike) {
     CHASQUI_MARK("group_receipts_told");
-    tell_group(now, told.second, told.first, out);
+    tell_group(now, router_.of_conversation(due.group).shard, told.second, told.first, out);
   }
 }
 
 // One frame for each node that leads some of these users.
-void Receipts::tell_group(Now now, const std::vector<UserId>& users, const client::GroupReceipts& receipts,
-                          Outputs& out) {
+void Receipts::tell_group(Now now, ShardId source, const std::vector<UserId>& users,
+                          const client::GroupReceipts& receipts, Outputs& out) {
   std::map<ShardId, std::vector<UserId>> here;
   std::map<NodeId, std::vector<UserId>> elsewhere;
   for (const UserId user : users) {
-    const router::Route route = router_.of_user(user);
+    const router::Route route = losses_.route(now, user, source);
     if (route.here) {
       here[route.shard].push_back(user);
     } else if (route.leader) {
@@ -331,8 +291,12 @@ void Receipts::tell_group(Now now, const std::vector<UserId>& users, const clien
     if (frames.empty() || !frames.back().has_receipts() || frames.back().receipts().items_size() >= 256) {
       frames.emplace_back();
     }
-    peer::ReceiptItem& item = *frames.back().mutable_receipts()->add_items();
-    for (const UserId user : some) item.add_to_users(user.value());
+    peer::ReceiptBatch& batch = *frames.back().mutable_receipts();
+    peer::ReceiptItem& item = *batch.add_items();
+    for (const UserId user : some) {
+      item.add_to_users(user.value());
+      batch.set_number(losses_.track(now, node, batch.number(), user, source));
+    }
     item.set_frame(frame.SerializeAsString());
   }
 }
@@ -354,25 +318,6 @@ void Receipts::tell_group_here(Now now, Shard& shard, const std::vector<UserId>&
     for (const UserId user : some) told.add_users(user.value());
     told.set_frame(frame.SerializeAsString());
   }
-}
-
-void Receipts::tell_acked(Now now, UserId user, const fanout::AckOrigin& ack, client::ServerFrame& frame,
-                          Outputs& out) {
-  if (ack.node == config_.node) return gateway_.acked(now, ack.session, ack.request_id, frame.acked(), out);
-  if (!ack.node) return;
-  peer::AckedFrame& acked = *peers_.to(ack.node).answers.add_answers()->mutable_acked();
-  acked.set_session(ack.session.value());
-  acked.set_user(user.value());
-  acked.set_request_id(ack.request_id);
-  acked.set_frame(frame.SerializeAsString());
-}
-
-void Receipts::take(Now now, const peer::AckedFrame& acked, Outputs& out) {
-  client::ServerFrame frame;
-  if (!frame.ParseFromString(acked.frame()) || !frame.has_acked()) return;
-  const SessionId session(acked.session());
-  if (gateway_.belongs(session, UserId(acked.user())))
-    gateway_.acked(now, session, acked.request_id(), frame.acked(), out);
 }
 
 void Receipts::check_invariants(const Shard& shard) {
