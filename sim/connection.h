@@ -68,7 +68,8 @@ struct Connection {
   StreamCheck down_stream;
   std::uint64_t codec_draws = 0;
   std::uint64_t queued = 0;          // bytes that the node handed out and that have not left it
-  bool was_behind = false;           // more than the node's budget was queued once: receipts are not kept meanwhile
+  bool is_behind = false;            // more than the node's budget was queued, and has not drained to a quarter
+  Time caught_up_at = 0;             // when that last ended
   std::uint64_t owed = 0;            // requests that were unanswered when `queued` passed the budget
   std::deque<std::string> put_back;  // messages that the node had not taken when it stopped reading
   std::uint16_t close_code = 0;      // as the node closed it; 0: it did not

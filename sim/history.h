@@ -525,6 +525,7 @@ struct CountsHeard {
 };
 
 // What a person sees on a device then.
+inline constexpr Time convergence_time = 10 * second;  // of receipts and presence, after a fault (I32)
 struct TicksListed {  // how far another one is in a conversation, as far as the device has heard
   std::uint32_t node = 0;
   std::uint32_t device = 0;
@@ -534,6 +535,7 @@ struct TicksListed {  // how far another one is in a conversation, as far as the
   Seq taken;
   Seq delivered;
   Seq read;
+  bool is_final = true;  // false: watermarks may still be moving, and `taken` is from convergence_time earlier
 };
 struct GateListed {
   std::uint32_t node = 0;

@@ -49,10 +49,16 @@ TEST(Arrived, a_sender_sees_that_a_message_was_read) {
   EXPECT_GT(found(32, log, ticks(0, 0)), 0U);
 }
 
-TEST(Arrived, ticks_that_moved_before_the_last_leader_came_may_be_lost) {
-  const History history{{second, LeadChanged{0, ShardId(1), RaftTerm(2), true}},
-                        {60 * second, TicksListed{0, anas, ana, talk, beto, Seq(1), Seq(), Seq()}}};
-  EXPECT_EQ(found(32, {send(ana), send(beto), LoggedMark{talk, beto, Seq(1), Seq(1)}}, history), 0U);
+TEST(Arrived, a_lost_receipt_must_arrive_within_ten_seconds_of_the_fault) {
+  for (const Fact& fault : {Fact(LeadChanged{0, ShardId(1), RaftTerm(2), true}), Fact(PeersLinked{})}) {
+    const auto missing_after = [&](Time time) {
+      return found(32, {send(ana), send(beto), LoggedMark{talk, beto, Seq(1), Seq(1)}},
+                   {{60 * second, fault},
+                    {60 * second + time, TicksListed{0, anas, ana, talk, beto, Seq(1), Seq(), Seq(), false}}});
+    };
+    EXPECT_EQ(missing_after(9 * second), 0U);
+    EXPECT_GT(missing_after(10 * second), 0U);
+  }
 }
 
 TEST(Arrived, a_gate_is_shown_as_the_log_has_it) {
@@ -74,28 +80,14 @@ TEST(Arrived, presence_is_seen_both_ways) {
   EXPECT_GT(found(32, {send(ana)}, shown(false, true)), 0U);
 }
 
-TEST(Arrived, presence_may_be_old_after_a_cut_until_the_next_watch) {
+TEST(Arrived, presence_may_be_old_for_ten_seconds_after_a_cut) {
   const auto wrong_after = [](Time time) {
     return found(32, {send(ana)},
                  {{60 * second, PathChanged{0, 1, true}},
                   {60 * second + time, PresenceListed{0, anas, ana, beto, false, true}}});
   };
-  EXPECT_EQ(wrong_after(35 * second), 0U);
-  EXPECT_GT(wrong_after(36 * second), 0U);
-}
-
-TEST(Arrived, private_reading_does_not_make_up_for_a_lost_receipt) {
-  const auto unheard = [](bool is_private) {
-    const std::vector<LoggedCommand> log{send(ana), send(beto), LoggedMark{talk, beto, Seq(2), Seq()}};
-    const LoggedMark mark{talk, beto, Seq(2), Seq(2), is_private};
-    const LoggedEntry read{{0, ShardId(1)}, RaftIndex(log.size() + 1), {1}, {mark}};
-    return found(32, log,
-                 {{second, LeadChanged{0, ShardId(1), RaftTerm(2), true}},
-                  {30 * second, EntryCommitted{0, read, 1}},
-                  {60 * second, TicksListed{0, anas, ana, talk, beto, Seq(2), Seq(), Seq()}}});
-  };
-  EXPECT_EQ(unheard(true), 0U);
-  EXPECT_GT(unheard(false), 0U);
+  EXPECT_EQ(wrong_after(9 * second), 0U);
+  EXPECT_GT(wrong_after(10 * second), 0U);
 }
 
 TEST(Arrived, a_sender_far_behind_the_marks_of_a_group_has_to_ask) {

@@ -11,14 +11,11 @@ namespace {
 
 // A setting holds at once, but what was told before it stands, and what it lets through comes with the next question.
 constexpr Time setting_known_after = 70 * second;
-constexpr Time lead_settles = 5 * second;
 constexpr Time told_together = 2 * second;
-constexpr Time watched_again = 35 * second;
 
 }  // namespace
 
 void Arrived::see(Time at, const Fact& fact) {
-  if (fact.is<PathChanged>()) path_changed_at_ = at;
   if (const auto* committed = std::get_if<EntryCommitted>(&fact)) {
     for (const LoggedCommand& command : committed->entry.commands) {
       if (const auto* privacy = std::get_if<LoggedPrivacy>(&command)) changed_at_[privacy->user] = at;
@@ -27,18 +24,12 @@ void Arrived::see(Time at, const Fact& fact) {
         std::vector<Moved>& moves = marks_[{mark->conversation, mark->user}];
         const Moved before = moves.empty() ? Moved() : moves.back();
         if (mark->delivered <= before.delivered && mark->read <= before.read) continue;
-        // What is read in private tells nobody, and so does not make up for a receipt that was lost.
-        const Model::Marks told = model_.marks_told(mark->conversation, mark->user);
-        const bool is_told = told.delivered > before.delivered || told.read > before.read;
-        if (!is_told && !moves.empty() && !mark->conversation.is_group()) continue;
-        moves.push_back({at, std::max(before.delivered, mark->delivered), std::max(before.read, mark->read)});
+        moves.push_back({at, std::max(before.delivered, mark->delivered), std::max(before.read, mark->read),
+                         model_.marks_told(mark->conversation, mark->user)});
       }
     }
-  } else if (fact.is<LeadChanged>()) {
-    lead_changed_at_ = at;
-    marks_are_told_since_ = at + lead_settles;
-  } else if (fact.is<PeersLinked>()) {
-    marks_are_told_since_ = std::max(marks_are_told_since_, at);
+  } else if (fact.is<Healed>() || fact.is<PathChanged>() || fact.is<LeadChanged>() || fact.is<PeersLinked>()) {
+    fault_ended_at_ = at;
   } else if (const auto* ticks_listed = std::get_if<TicksListed>(&fact)) {
     ticks(at, *ticks_listed);
   } else if (const auto* gate_listed = std::get_if<GateListed>(&fact)) {
@@ -81,15 +72,23 @@ bool Arrived::is_far_behind(const ConversationId& group, Seq own, Time at) const
 // Members of a group hear of a mark only as it passes what they wrote; the two of a direct conversation of each move.
 bool Arrived::may_be_untold(const ConversationId& conversation, UserId user, Seq own) const {
   const auto moves = marks_.find({conversation, user});
-  if (moves == marks_.end()) return false;
+  if (moves == marks_.end() || !conversation.is_group()) return false;
   const auto passes = [&](Seq Moved::* mark) {
     const auto passing = std::find_if(moves->second.begin(), moves->second.end(),
                                       [&](const Moved& moved) { return moved.*mark >= own; });
     if (passing == moves->second.end()) return false;
-    return passing->at <= marks_are_told_since_ || is_far_behind(conversation, own, passing->at);
+    return is_far_behind(conversation, own, passing->at);
   };
-  if (conversation.is_group()) return passes(&Moved::delivered) || passes(&Moved::read);
-  return moves->second.back().at <= marks_are_told_since_;
+  return passes(&Moved::delivered) || passes(&Moved::read);
+}
+
+// The watermarks that have had enough time to arrive.
+Model::Marks Arrived::due_marks(Time at, const TicksListed& fact) const {
+  if (fact.is_final) return model_.marks_told(fact.conversation, fact.other);
+  const auto moves = marks_.find({fact.conversation, fact.other});
+  if (moves == marks_.end()) return {};
+  const auto recent = std::ranges::upper_bound(moves->second, at - convergence_time, {}, &Moved::at);
+  return recent == moves->second.begin() ? Model::Marks() : std::prev(recent)->told;
 }
 
 // In a large group they are counted; and each hears of the other only while both are members.
@@ -102,11 +101,12 @@ bool Arrived::are_told_each(const TicksListed& fact, Seq own) const {
 
 // Of the last message of this user's own.
 void Arrived::ticks(Time at, const TicksListed& fact) {
+  if (at < fault_ended_at_ + convergence_time) return;
   Seq own = std::min(fact.taken, model_.head(fact.conversation));
   while (own && model_.event(fact.conversation, own)->sender != fact.user) own = Seq(own.value() - 1);
   if (own && fact.conversation.is_group() && !are_told_each(fact, own)) return;
   if (!own || may_be_untold(fact.conversation, fact.other, own)) return;
-  const Model::Marks told = model_.marks_told(fact.conversation, fact.other);
+  const Model::Marks told = due_marks(at, fact);
   const bool hears_of_reading =
       !model_.accounts().settings(fact.user).reads_private && !changed_at_.contains(fact.user);
   const bool is_read = hears_of_reading && told.read >= own;
@@ -137,10 +137,7 @@ void Arrived::gate(Time at, const GateListed& fact) {
 }
 
 void Arrived::presence(Time at, const PresenceListed& fact) {
-  // What a former leader had said may come when a cut ends, and stands until the next Watch is answered.
-  if (path_changed_at_ && at <= *path_changed_at_ + watched_again) return;
-  if (at <= lead_changed_at_ + watched_again)
-    return;  // who watches is known to the leader alone, until it is said again
+  if (at < fault_ended_at_ + convergence_time) return;
   const AccountsModel& accounts = model_.accounts();
   for (const UserId user : {fact.user, fact.other}) {
     const auto changed = changed_at_.find(user);

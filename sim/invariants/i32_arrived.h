@@ -1,11 +1,9 @@
 // I32. What must come has come: once all has settled each device shows the ticks, gates, invitations and presence that
-// the logs and the connections give. What is unread is I17's, what is hidden I18's. Ticks are told once, to those who
-// can be reached then: what moves before the shards have found their last leaders, or while nodes are cut from each
-// other, a client asks for later (core/client/receipts.h).
+// the logs and the connections give. What is unread is I17's, what is hidden I18's. Receipts and presence must be
+// correct 10 s after the last fault, leader change or reconnection of nodes, whenever they were lost.
 #pragma once
 
 #include <map>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -30,18 +28,18 @@ class Arrived : public Invariant {
 
   [[nodiscard]] bool is_far_behind(const ConversationId& group, Seq own, Time at) const;
   [[nodiscard]] bool may_be_untold(const ConversationId& conversation, UserId user, Seq own) const;
+  [[nodiscard]] Model::Marks due_marks(Time at, const TicksListed& fact) const;
 
   struct Moved {
     Time at = 0;
     Seq delivered;
     Seq read;
+    Model::Marks told;  // what other members could see then
   };
   const Model& model_;
   std::map<UserId, Time> changed_at_;  // when a user changed last whom they let know what of them
   std::map<std::pair<ConversationId, UserId>, std::vector<Moved>> marks_;  // in order
-  Time lead_changed_at_ = -60 * second;
-  std::optional<Time> path_changed_at_;
-  Time marks_are_told_since_ = -60 * second;  // to everybody
+  Time fault_ended_at_ = -convergence_time;
 };
 
 }  // namespace chasqui::sim

@@ -155,7 +155,7 @@ void Connections::put_down(Connection& connection, Time at, std::string bytes) {
   const bool was_within = connection.queued <= plan_.limits.push_budget_bytes_max;
   connection.queued += size;
   if (connection.queued > plan_.limits.push_budget_bytes_max && connection.node_open) {
-    connection.was_behind = true;
+    connection.is_behind = true;
     // This message may hold some of what was owed: it counts as well.
     if (was_within) connection.owed = world_.nodes.taps()[connection.node].unanswered(connection.session) + 1;
     see(SessionQueued{connection.node, connection.session, connection.queued, connection.owed});
@@ -184,6 +184,10 @@ void Connections::bytes_left(Connection& connection) {
   const std::uint64_t bytes = connection.leaving.front();
   connection.leaving.pop_front();
   connection.queued -= std::min(connection.queued, bytes);
+  if (connection.is_behind && connection.queued <= plan_.limits.push_budget_bytes_max / 4) {
+    connection.is_behind = false;
+    connection.caught_up_at = now();
+  }
   if (connection.node_open) {
     world_.nodes.feed(*world_.nodes[connection.node], SessionWritable{connection.session, bytes});
   }

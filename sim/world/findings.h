@@ -25,11 +25,20 @@ class Findings : public Part {
   // Of those who have been away for a while, as somebody sees them whose line is in order. At any time.
   void list_absences(const Device& device) const;
 
+  // How far each device has each conversation.
+  using Progress = std::map<std::pair<std::uint32_t, ConversationId>, Seq>;
+  [[nodiscard]] Progress progress() const;
+  // Lists presence, and the receipts for the messages that devices had convergence_time ago. Only after healing.
+  void list_converged(const Progress& earlier) const;
+
  private:
+  [[nodiscard]] bool keeps_up(const Device& device) const;
+  [[nodiscard]] bool is_up_to_date(const Device& device) const;
+  [[nodiscard]] bool runs_older_program() const;
   [[nodiscard]] std::map<UserId, Time> last_readings() const;
   void list_hidden() const;
   void list_unread(Time known_after) const;
-  void list_ticks(Time known_after) const;
+  void list_ticks(const Progress& progress, Time known_after, bool is_final) const;
   void list_gates() const;
   void list_presences() const;
 

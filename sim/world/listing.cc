@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/base/levels.h"
 #include "sim/conversations_by_user.h"
 #include "sim/world/parts.h"
 
@@ -18,7 +19,7 @@ void Findings::list_all(Time known_after) const {
   list_records();
   list_unread(known_after);
   if (!world_.settling.has_settled()) return;
-  list_ticks(known_after);
+  list_ticks(progress(), known_after, true);
   list_index(known_after);
   list_gates();
   list_levels();
@@ -80,25 +81,61 @@ void Findings::list_hidden() const {
   }
 }
 
-// Of people whose reading has had its time to be known everywhere. A session that is behind is told of no marks, and
-// asks for them later (core/client/receipts.h).
-void Findings::list_ticks(Time known_after) const {
-  constexpr std::size_t devices_most = 200;  // all of them with each other
-  if (world_.devices.size() > devices_most) return;
-  const std::map<UserId, Time> read_at = last_readings();
+// Its session has not been too slow for receipts and presence within the time that their repair may take.
+bool Findings::keeps_up(const Device& device) const {
+  const Connection* connection = world_.connections.find(device.connection);
+  return device.is_in_use() && connection != nullptr && !connection->is_behind &&
+         connection->caught_up_at <= now() - convergence_time;
+}
+
+// It has also been connected for that long, and has received all that its node has sent.
+bool Findings::is_up_to_date(const Device& device) const {
+  const Connection* connection = world_.connections.find(device.connection);
+  return keeps_up(device) && device.greeted_at <= now() - convergence_time && !connection->cut &&
+         connection->device_reads && connection->down.empty() && connection->node_open;
+}
+
+// Such a node confirms no batches, so their loss is not noticed.
+bool Findings::runs_older_program() const {
+  return plan_.is_cluster() && std::any_of(world_.nodes.begin(), world_.nodes.end(), [](const auto& node) {
+           return node->up() && node->level < levels::repairs;
+         });
+}
+
+Findings::Progress Findings::progress() const {
+  constexpr std::size_t devices_most = 200;  // all of them are compared with each other
+  Progress taken;
+  if (world_.devices.size() > devices_most) return taken;
   for (const auto& device : world_.devices) {
     if (!device->is_in_use()) continue;
-    const Connection* connection = world_.connections.find(device->connection);
-    if (connection == nullptr || connection->was_behind) continue;
-    const UserId user = device->credentials.user;
-    for (const ConversationId& conversation : device->client->conversations()) {
-      for (const auto& [other, last] : read_at) {
-        if (other == user || last > now() - known_after || !conversation.may_have_member(other)) continue;
-        const auto heard = device->ticks.find({conversation, other});
-        const Device::Ticks ticks = heard == device->ticks.end() ? Device::Ticks() : heard->second;
-        see(TicksListed{device->node, device->index, user, conversation, other, device->client->taken(conversation),
-                        ticks.delivered, ticks.read});
-      }
+    for (const ConversationId& conversation : device->client->conversations())
+      taken[{device->index, conversation}] = device->client->taken(conversation);
+  }
+  return taken;
+}
+
+void Findings::list_converged(const Progress& earlier) const {
+  if (earlier.empty() || runs_older_program()) return;
+  list_ticks(earlier, 0, false);
+  list_presences();
+  for (const auto& device : world_.devices) list_absences(*device);
+}
+
+// Of people whose reading has had its time to be known everywhere.
+void Findings::list_ticks(const Progress& progress, Time known_after, bool is_final) const {
+  if (runs_older_program()) return;
+  const std::map<UserId, Time> read_at = last_readings();
+  for (const auto& [key, taken] : progress) {
+    const auto& [index, conversation] = key;
+    const Device& device = world_.devices.at(index);
+    if (is_final ? !keeps_up(device) : !is_up_to_date(device)) continue;
+    const UserId user = device.credentials.user;
+    for (const auto& [other, last] : read_at) {
+      if (other == user || last > now() - known_after || !conversation.may_have_member(other)) continue;
+      if (conversation.is_group() && !model().has_part(conversation, other)) continue;
+      const auto heard = device.ticks.find({conversation, other});
+      const Device::Ticks ticks = heard == device.ticks.end() ? Device::Ticks() : heard->second;
+      see(TicksListed{device.node, index, user, conversation, other, taken, ticks.delivered, ticks.read, is_final});
     }
   }
 }
@@ -119,15 +156,14 @@ void Findings::list_gates() const {
   }
 }
 
-// Of those who have been connected for longer than it takes to say a watch again.
 void Findings::list_presences() const {
-  constexpr Time known_after = 35 * second;
+  if (runs_older_program()) return;
   std::set<UserId> there;
   for (const auto& device : world_.devices) {
-    if (device->is_in_use() && device->greeted_at <= now() - known_after) there.insert(device->credentials.user);
+    if (is_up_to_date(*device)) there.insert(device->credentials.user);
   }
   for (const auto& device : world_.devices) {
-    if (!device->is_in_use() || device->greeted_at > now() - known_after) continue;
+    if (!is_up_to_date(*device)) continue;
     for (const UserId other : device->watched) {
       if (!there.contains(other)) continue;
       see(PresenceListed{device->node, device->index, device->credentials.user, other, true,
@@ -137,12 +173,10 @@ void Findings::list_presences() const {
 }
 
 void Findings::list_absences(const Device& device) const {
-  constexpr Time known_after = 10 * second;
-  const Connection* connection = world_.connections.find(device.connection);
-  const bool hears_all = connection != nullptr && !connection->cut && connection->device_reads &&
-                         !connection->was_behind && connection->down.empty() && connection->node_open;
-  const bool is_in_order = world_.nodes[device.node]->frozen_until <= now() - known_after && device.is_in_use();
-  if (plan_.is_cluster() || !hears_all || !is_in_order || device.greeted_at > now() - known_after) return;
+  // If the end of a node's last session in a shard is lost, the leader waits for that node's lease to expire.
+  const Time known_after = plan_.is_cluster() ? 22 * second : convergence_time;
+  if (device.online.empty() || (plan_.is_cluster() && (!healed() || runs_older_program()))) return;
+  if (!is_up_to_date(device) || world_.nodes[device.node]->frozen_until > now() - known_after) return;
   std::set<UserId> away(device.online);
   for (const auto& other : world_.devices) {
     if (other->left_at > now() - known_after) away.erase(world_.people[other->person]);

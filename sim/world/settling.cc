@@ -63,6 +63,7 @@ void Settling::heal() {
   world_.connections.heal();
   world_.phones.throw_away_twins();
   world_.devices.heal();
+  check_convergence();
   push(now() + second, EventKind::SettleCheck, 0, 0);
 }
 
@@ -86,7 +87,19 @@ std::string Settling::unsettled() const {
   return world_.operators.unsettled();
 }
 
+// Leaders still change for a while after healing, so I32 gets a listing every second.
+void Settling::check_convergence() {
+  constexpr Time sampled_for = 15 * second;
+  if (plan_.plan_class == PlanClass::Beyond) return;
+  if (now() <= course_.healed_at() + sampled_for) progress_.emplace_back(now(), world_.findings.progress());
+  if (progress_.empty() || now() < progress_.front().first + convergence_time) return;
+  world_.findings.list_converged(progress_.front().second);
+  progress_.pop_front();
+}
+
 void Settling::look() {
+  check_convergence();
+  if (course_.is_over()) return;
   for (const auto& device : world_.devices) {
     if (device->up() && !device->client->marks_are_confirmed()) device->read_at = now();
   }

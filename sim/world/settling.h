@@ -1,8 +1,11 @@
 // After the workload all heals; then what has still to arrive, when all has settled, and the end of the run.
 #pragma once
 
+#include <deque>
 #include <string>
+#include <utility>
 
+#include "sim/world/findings.h"
 #include "sim/world/part.h"
 
 namespace chasqui::sim {
@@ -19,9 +22,11 @@ class Settling : public Part {
   [[nodiscard]] Time backlog() const;
   [[nodiscard]] std::string unsettled() const;  // empty: all has
   void rest();                                  // after all has arrived
+  void check_convergence();
   void end();
 
-  Time bound_ = 0;  // from healing
+  std::deque<std::pair<Time, Findings::Progress>> progress_;  // of the last convergence_time
+  Time bound_ = 0;                                            // from healing
   Time settled_at_ = -1;
   Time rested_at_ = -1;
   bool told_late_ = false;
