@@ -5,7 +5,7 @@
 # the core. chasqui-sim-plain has chasquid's core: that both give the same hashes shows that the points change nothing
 # while they are off. In both cases, a file that has a patch in mutants/ is compiled from its patched copy.
 include(mutants)
-set(rooms core_base core_wire core_client core_gateway core_replica core_shard core_fanout core_meta core_media core_api core_node core_restore core_backup)
+set(rooms core_base core_wire core_client core_gateway core_replica core_shard core_fanout core_meta core_media core_api core_node core_restore core_backup core_identity)
 add_library(sim_core INTERFACE)
 if(CHASQUI_POINTS)
   foreach(room ${rooms})

@@ -145,6 +145,7 @@ Job ArchiveWriter::put_head() {
     co_return absl::OkStatus();
   }
   *head_.mutable_watermarks() = std::move(heads);
+  head_.set_seat(settings_.seat);
   head_.set_time_ms(lane_.now().wall.ms);
   PutObject put{stream_->head_path(), head_.SerializeAsString()};
   ++head_writes_;

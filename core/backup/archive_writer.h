@@ -39,6 +39,7 @@ class ArchiveWriter {
   void set_file_error(std::string error) { file_error_ = std::move(error); }
   // Announces what was stored, and adds it to the survey.
   Job put_head();
+  void set_identity(const std::string& id) { head_.set_identity(id); }
   void check_invariants() const;
 
  private:

@@ -38,7 +38,8 @@ void Archiver::request_round(Now now, RoundRequest request) {
   retention_.sample(now, request);
   if (report_.stalled_at <= now.mono) progress_.is_working = false;
   for (const ReplicaPosition& replica : request.replicas) epoch_ = std::max(epoch_, replica.epoch);
-  if (!epoch_) return;  // a node that has just joined does not know its history yet
+  // A node that has just joined, or has a new disk, does not know its history yet.
+  if (!epoch_ || !request.identity || epoch_.value() < request.identity->epoch()) return;
   if (requested_) request.urgent.merge(requested_->urgent);
   requested_ = std::move(request);
   if (!archive_lane_.is_running()) start_round(now);
@@ -60,6 +61,7 @@ Job Archiver::run_round(RoundRequest request) {
     if (replica.leads) led.insert(replica.shard);
   }
   const std::string history = history_name(epoch_, settings_.cluster);
+  writer_.set_identity(request.identity->id());
   CHASQUI_AWAIT_JOB(guard_.open(archive_lane_, history, wanted, request));
   // If a verification has not found a backup, its cached marker has been damaged since it was read.
   const bool is_cache_wrong = absl::IsNotFound(report_.snapshot_error);
@@ -70,6 +72,7 @@ Job Archiver::run_round(RoundRequest request) {
   // No watermark may be written before the destination lists every cell that had accounts at that time.
   do {
     CHASQUI_AWAIT_JOB(survey_.update(archive_lane_, guard_.layout(), led));
+    CHASQUI_AWAIT_JOB(claim_history());
     CHASQUI_AWAIT_JOB(writer_.begin_round(guard_.layout(), request.members));
     // The logs let go only of what has been read back from the destination.
     before = survey_.inventory();
@@ -82,6 +85,25 @@ Job Archiver::run_round(RoundRequest request) {
   std::erase_if(confirmed.replicas, [&](const ReplicaPosition& one) { return !before.cells.contains(one.shard); });
   CHASQUI_AWAIT_JOB(logs_.archive(before, confirmed.replicas, request.urgent));
   publish(survey_.inventory(), std::move(confirmed.replicas), request.confirmed_time);
+  co_return absl::OkStatus();
+}
+
+// Even a head must not be written to an archive that this process does not continue.
+Job Archiver::claim_history() {
+  if (absl::Status alone = ownership_.check_writer(archive_lane_.now(), survey_.bundles().newest_head(settings_.node));
+      !alone.ok()) {
+    has_compared_ = false;
+    co_return alone;
+  }
+  if (!has_compared_) {
+    const Inventory inventory = survey_.inventory();
+    ConfirmReplicas confirm;
+    CHASQUI_AWAIT(confirmed, archive_lane_.perform(confirm));
+    std::erase_if(confirmed.replicas, [&](const ReplicaPosition& one) { return !inventory.cells.contains(one.shard); });
+    CHASQUI_AWAIT_JOB(logs_.compare(inventory, confirmed.replicas, true));
+    has_compared_ = true;
+  }
+  CHASQUI_AWAIT_JOB(ownership_.claim(archive_lane_));
   co_return absl::OkStatus();
 }
 

@@ -59,11 +59,13 @@ class Archiver {
   [[nodiscard]] Lane& lane(LaneId id) { return id == LaneId::Archive ? archive_lane_ : snapshot_lane_; }
   void start_round(Now now);
   Job run_round(RoundRequest request);
+  Job claim_history();
   void publish(Inventory inventory, std::vector<ReplicaPosition> replicas, WallTime confirmed_time);
   void record_outcome(LaneId id);
 
   const Settings settings_;
-  HistoryGuard guard_{settings_};
+  Ownership ownership_{settings_};
+  HistoryGuard guard_{settings_, ownership_};
   Survey survey_{{.shards = settings_.shards}};
   LogRetention retention_{settings_};
   ArchiveWriter writer_{settings_, archive_lane_, survey_};
@@ -71,6 +73,7 @@ class Archiver {
   SnapshotKeeper snapshots_{settings_, snapshot_lane_};
   std::optional<RoundRequest> requested_;
   HistoryEpoch epoch_;
+  bool has_compared_ = false;  // the logs with the archive, since another process may last have written as this node
   ArchiveProgress progress_;
   Report report_;
   std::uint64_t version_ = 0;

@@ -356,6 +356,14 @@ void BundleSurvey::add_to(Inventory& inventory) const {
   inventory.obsolete.insert(inventory.obsolete.end(), obsolete_.begin(), obsolete_.end());
 }
 
+const format::StreamHead* BundleSurvey::newest_head(std::uint64_t node) const {
+  const format::StreamHead* newest = nullptr;
+  for (const auto& [name, stream] : streams_) {
+    if (name.node == node && stream.head) newest = &*stream.head;
+  }
+  return newest;
+}
+
 void BundleSurvey::check_invariants() const {
   for (const auto& [name, stream] : streams_) {
     CHASQUI_ASSERT(!stream.is_superseded || stream.has_head_object, "a head is final only after it has been read");

@@ -32,6 +32,7 @@ class BundleSurvey {
   // This node has stored the head, and the bundles that it announces. It takes effect with the next update.
   void set_head(const StreamName& name, const format::StreamHead& head);
   [[nodiscard]] bool has_head(const StreamName& name, std::uint64_t next_bundle) const;
+  [[nodiscard]] const format::StreamHead* newest_head(std::uint64_t node) const;  // null if it has none
   void check_invariants() const;
 
  private:

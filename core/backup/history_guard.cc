@@ -42,6 +42,7 @@ Job HistoryGuard::open(Lane& lane, std::string history, Layout wanted, const Rou
     const auto is_head = [](const std::string& name) { return StreamName::of_head(name).has_value(); };
     if (std::ranges::any_of(catalog.names, is_head)) wanted = Layout::Bundles;
   }
+  CHASQUI_AWAIT_JOB(ownership_.check(lane, *request.identity, expected_ == history, !has_marker));
   // Older versions refuse the marker of the new layout, so it is written before any object that they cannot read.
   if (!has_marker || opened.layout < wanted) {
     PutHistoryMarker put{wanted};

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "core/backup/operations.h"
+#include "core/backup/ownership.h"
 #include "core/backup/settings.h"
 
 namespace chasqui::backup {
@@ -23,10 +24,11 @@ constexpr const char* any_history = "*";
 
 class HistoryGuard {
  public:
-  explicit HistoryGuard(const Settings& settings) : settings_(settings), expected_(settings.expected_history) {}
+  HistoryGuard(const Settings& settings, Ownership& ownership)
+      : settings_(settings), ownership_(ownership), expected_(settings.expected_history) {}
 
   // Succeeds if the destination holds the history, in the layout `wanted` or a later one. FailedPrecondition if it
-  // should hold the history and does not.
+  // should hold the history and does not, or if the history is another cluster's.
   Job open(Lane& lane, std::string history, Layout wanted, const RoundRequest& request);
   [[nodiscard]] Layout layout() const { return layout_; }
   // Returns true once after the marker was missing. What was known about the destination may then be wrong.
@@ -36,6 +38,7 @@ class HistoryGuard {
   [[nodiscard]] bool must_find(const std::string& history, bool has_epoch, const RoundRequest& request) const;
 
   const Settings& settings_;
+  Ownership& ownership_;
   std::string expected_;
   Layout layout_ = Layout::Segments;
   bool has_doubt_ = false;

@@ -50,16 +50,24 @@ std::deque<IndexRange> without(const std::deque<IndexRange>& ranges, const std::
 
 }  // namespace
 
-Job LogArchiver::archive(const Inventory& inventory, const std::vector<ReplicaPosition>& replicas,
-                         const std::set<ShardId>& urgent) {
-  std::map<ShardId, Work> works;
+Job LogArchiver::compare(const Inventory& inventory, const std::vector<ReplicaPosition>& replicas, bool repeats) {
   for (const ReplicaPosition& replica : replicas) {
     const ShardInventory& shard = inventory.shards.at(replica.shard.value());
     // A confirmed leader knows of every entry that was committed before the survey.
     if (replica.confirmation && replica.committed.value() < std::max({shard.end(), shard.archived, shard.early_end()}))
       contradiction_.Update(contradiction_in(replica.shard));
-    if (contradiction_.ok() && !continued_.contains(replica.shard)) CHASQUI_AWAIT_JOB(check_continuity(shard, replica));
-    if (!contradiction_.ok()) co_return contradiction_;
+    if (contradiction_.ok() && (repeats || !continued_.contains(replica.shard)))
+      CHASQUI_AWAIT_JOB(check_continuity(shard, replica));
+  }
+  co_return contradiction_;
+}
+
+Job LogArchiver::archive(const Inventory& inventory, const std::vector<ReplicaPosition>& replicas,
+                         const std::set<ShardId>& urgent) {
+  CHASQUI_AWAIT_JOB(compare(inventory, replicas, false));
+  std::map<ShardId, Work> works;
+  for (const ReplicaPosition& replica : replicas) {
+    const ShardInventory& shard = inventory.shards.at(replica.shard.value());
     if (continued_.contains(replica.shard) && (replica.confirmation || !works.contains(replica.shard)))
       works[replica.shard] = plan(shard, replica, urgent.contains(replica.shard));
   }

@@ -28,6 +28,8 @@ class LogArchiver {
   // if the archive contradicts a log.
   Job archive(const Inventory& inventory, const std::vector<ReplicaPosition>& replicas,
               const std::set<ShardId>& urgent);
+  // Only looks for a contradiction. With `repeats`, it also reads the shards that it has compared before.
+  Job compare(const Inventory& inventory, const std::vector<ReplicaPosition>& replicas, bool repeats);
 
   // Why a snapshot cannot read an attachment, or empty. The next head reports it.
   void set_snapshot_file_error(std::string error) { snapshot_file_error_ = std::move(error); }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "core/backup/inventory.h"
 #include "core/base/now.h"
 #include "core/node_watch.h"
+#include "proto/identity.pb.h"
 
 namespace chasqui::backup {
 
@@ -17,6 +19,7 @@ struct Settings {
   std::string cluster;
   ShardCount shards;
   std::uint64_t nonce = 0;  // random for each start
+  std::uint64_t seat = 0;   // differs between copies of the data directory
 
   FileNamer file_name;
 
@@ -44,6 +47,7 @@ struct RoundRequest {
   std::set<ShardId> urgent;
   // The process has joined, or its disk was replaced, so the cluster may have been backed up before it came.
   bool is_newcomer = false;
+  std::optional<identity::Identity> identity = {};  // nullopt until the cluster has admitted the process
 };
 
 }  // namespace chasqui::backup

@@ -32,6 +32,8 @@ class TestCluster {
       : logs(shard_count), cells_(ShardCount{shard_count}) {
     settings.cluster = "test";
     settings.file_name = &testing::MemoryDestination::file_name;
+    settings.seat = 1;
+    identity.set_id(std::string(identity::id_bytes, 'a'));
     settings.shards = {shard_count};
     for (std::uint32_t shard = 0; shard < shard_count; ++shard) leaders.push_back(shard % process_count + 1);
     for (std::uint64_t node = 1; node <= process_count; ++node) start(node);
@@ -100,6 +102,7 @@ class TestCluster {
   }
 
   Settings settings;
+  identity::Identity identity;
   Now now{{1}, {start_ms}};
   std::uint32_t level = levels::newest;
   std::vector<std::vector<LogEntry>> logs;  // by shard, from index 1
@@ -135,7 +138,7 @@ class TestCluster {
   }
 
   void run_round(std::uint64_t node, Process& process) {
-    RoundRequest request{positions(node), {}, now.wall, false, {}, process.is_newcomer};
+    RoundRequest request{positions(node), {}, now.wall, false, {}, process.is_newcomer, identity};
     for (const auto& [member, unused] : processes) request.members.insert(member);
     process.archiver->request_round(now, std::move(request));
     for (const LaneId lane : {LaneId::Archive, LaneId::Snapshots}) {

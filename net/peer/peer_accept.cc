@@ -139,6 +139,7 @@ void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
       check_certificate(link, claimed).cause.empty()) {
     owner_.on_peer_shards({hello.shards()});
   }
+  if (checked.ok()) checked.refusal = owner_.check_identity(checked.identity);
   if (checked.ok()) {
     owner_.on_peer_shards(checked.identity.shards);
     if (const absl::Status known = owner_.check_stores(checked.identity); !known.ok()) {
@@ -248,7 +249,7 @@ void PeerLinks::on_hello_refused(PeerLink& link, const PeerRefusal& refusal) {
       outgoing = std::exchange(peer->outgoing, nullptr);
     }
   }
-  link.finish(peer::PeerClosing::REFUSED, refusal.sentence, refusal.lost_epoch);
+  link.finish(refusal.reason, refusal.sentence, refusal.lost_epoch);
   if (dialled != nullptr) {
     failed(*dialled, absl::FailedPreconditionError(refusal.sentence));
   }
@@ -288,7 +289,17 @@ void PeerLinks::on_link_generations(PeerLink& link, const peer::StoreGenerations
   }
 }
 
+void PeerLinks::challenge(ProcessId process, std::uint64_t challenge) {
+  if (const Peer* peer = find(process); peer != nullptr && peer->link) peer->link->say(ping_frame(false, challenge));
+}
+
+std::uint64_t PeerLinks::echoed_by(ProcessId process) {
+  const Peer* peer = find(process);
+  return peer != nullptr && peer->link ? peer->link->echoed() : 0;
+}
+
 void PeerLinks::set_report(const peer::NodeReport& report) {
+  config_.self.generated = report.identity();
   std::string frame = report_frame(report);
   if (frame == report_frame_) return;
   report_frame_ = std::move(frame);
@@ -304,7 +315,12 @@ const peer::NodeReport* PeerLinks::report_of(ProcessId process) const {
 }
 
 void PeerLinks::on_link_report(PeerLink& link, const peer::NodeReport& report) {
-  if (Peer* peer = find(link.process()); peer != nullptr && peer->link.get() == &link) peer->report = report;
+  Peer* peer = find(link.process());
+  if (peer == nullptr || peer->link.get() != &link) return;
+  peer->report = report;
+  if (peer->candidate || peer->identity.generated == report.identity()) return;  // A candidate has replaced `identity`.
+  peer->identity.generated = report.identity();
+  owner_.on_peer_identity(peer->identity);
 }
 
 std::string PeerLinks::address_of(const PeerLink& link) const {

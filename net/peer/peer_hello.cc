@@ -33,6 +33,8 @@ std::string hello_frame(const PeerIdentity& self, ProcessId to, peer::StoreGener
   hello.set_shards(self.shards.value);
   hello.set_zones(self.zones_hash);
   hello.set_to(to.value());
+  hello.set_identity(self.generated);
+  hello.set_run(self.run);
   hello.set_lanes(offer.lanes);
   hello.set_lane_token(offer.token);
   for (const auto& [node, store] : self.stores) {
@@ -90,6 +92,8 @@ PeerChecked check_hello(const peer::PeerHello& hello, const PeerIdentity& self,
   }
   PeerChecked checked;
   checked.identity = {known->first, hello.cluster(), self.shards, {}, level};
+  checked.identity.generated = hello.identity();
+  checked.identity.run = hello.run();
   for (const peer::PeerStore& store : hello.stores()) {
     if (store.store().size() != id_bytes) {
       return refused("garbage", absl::StrCat(who, " sent a malformed hello"));
@@ -126,9 +130,10 @@ bool is_lane_of(const LaneOffer& agreed, const peer::PeerHello& hello) {
   return hello.lane_token() == agreed.token && hello.lane() >= 1 && hello.lane() <= agreed.lanes;
 }
 
-std::string ping_frame(bool is_answer) {
+std::string ping_frame(bool is_answer, std::uint64_t challenge) {
   peer::PeerFrame frame;
   frame.mutable_ping()->set_is_answer(is_answer);
+  frame.mutable_ping()->set_challenge(challenge);
   return frame.SerializeAsString();
 }
 

@@ -31,6 +31,8 @@ struct PeerIdentity {
   std::uint32_t level_in_force = levels::first;    // of the shards here: who applies less is refused
   std::uint64_t zones_hash = 0;                    // of which processes share a zone; 0: the cluster has no zones
   std::map<NodeId, std::string> quarantined = {};  // the damaged stores that some of `stores` replace
+  std::string generated = {};                      // `identity` in peer.PeerHello
+  std::uint64_t run = 0;
 };
 
 // Why a link is refused: one word for throttling the log, one sentence for whoever reads it.
@@ -38,6 +40,7 @@ struct PeerRefusal {
   std::string_view cause;  // a literal
   std::string sentence;
   std::uint32_t lost_epoch = 0;  // see peer.PeerClosing
+  peer::PeerClosing::Reason reason = peer::PeerClosing::REFUSED;
 };
 // Stands in for std::variant: either who it is, or why not.
 struct PeerChecked {
@@ -64,7 +67,7 @@ struct LaneOffer {
 // Returns true if `hello` opens one of the agreed lanes.
 [[nodiscard]] bool is_lane_of(const LaneOffer& agreed, const peer::PeerHello& hello);
 
-[[nodiscard]] std::string ping_frame(bool is_answer);
+[[nodiscard]] std::string ping_frame(bool is_answer, std::uint64_t challenge = 0);
 [[nodiscard]] std::string generations_frame(const peer::StoreGenerations& mine);
 [[nodiscard]] std::string closing_frame(peer::PeerClosing::Reason reason, std::string_view why,
                                         std::uint32_t lost_epoch = 0);

@@ -212,8 +212,10 @@ void PeerLink::take_own(const std::string& body) {
   if (frame->has_ping() && !frame->ping().is_answer()) {
     // A response awaits nothing. If it did, the two ends of a quiet connection would keep pinging each other.
     const std::pair waiting(asked_, has_pinged_);
-    say(ping_frame(true));
+    say(ping_frame(true, frame->ping().challenge()));
     std::tie(asked_, has_pinged_) = waiting;
+  } else if (frame->ping().challenge() != 0) {
+    echoed_ = frame->ping().challenge();
   } else if (frame->ping().has_mine()) {
     owner_->on_link_generations(*this, frame->ping().mine());
   } else if (frame->body_case() == peer::PeerFrame::BODY_NOT_SET) {

@@ -103,6 +103,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   [[nodiscard]] bool has_heard() const { return heard_anything_; }
   [[nodiscard]] std::optional<Endpoint> remote_endpoint();  // nullopt: the connection was reset
   [[nodiscard]] MonoTime last_received_frame() const { return got_frame_; }
+  [[nodiscard]] std::uint64_t echoed() const { return echoed_; }  // the last challenge that a ping has repeated
 
  private:
   enum class State { Opening, Greeting, Parked, Greeted, Finishing, Ended };
@@ -142,6 +143,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::uint64_t plain_written_ = 0;     // bytes, in all
   std::uint64_t acknowledged_ = 0;      // when last looked at
   MonoTime got_frame_;
+  std::uint64_t echoed_ = 0;
 };
 
 }  // namespace chasqui

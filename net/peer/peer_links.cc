@@ -307,6 +307,7 @@ void PeerLinks::stand(Peer& peer, std::shared_ptr<PeerLink> link) {
   peer.timer->cancel();
   peer.waits = false;
   peer.probes = false;
+  owner_.on_peer_identity(peer.identity);
   peer.link = std::move(link);
   peer.stood_since = mono_now();
   peer.refusal.clear();
@@ -333,6 +334,10 @@ void PeerLinks::on_link_end(PeerLink& link, const absl::Status& why, const peer:
   }
   for (const auto& [process, owned] : peers_) {
     Peer& peer = *owned;
+    const bool is_opening = peer.candidate.get() == &link || peer.outgoing.get() == &link;
+    if (is_opening && closing.reason() == peer::PeerClosing::DUPLICATE &&
+        check_certificate(link, process).cause.empty())
+      owner_.on_declared_duplicate(process);
     if (peer.candidate.get() == &link) {
       drop_candidate(peer);
       return dial_if_needed(peer);

@@ -77,6 +77,12 @@ class PeerLinksOwner {
   virtual void on_peer_unreachable(ProcessId process, bool is_dead) = 0;
   // An authenticated member has this many shards. Called before its link is accepted, or refused for a different count.
   virtual void on_peer_shards(ShardCount /*shards*/) {}
+  // Whether an authenticated member is of this cluster, and is the only process with its data directory.
+  [[nodiscard]] virtual PeerRefusal check_identity(const PeerIdentity& /*peer*/) { return {}; }
+  // Both sides have accepted a link, or the peer has reported a change of `generated` on it.
+  virtual void on_peer_identity(const PeerIdentity& /*peer*/) {}
+  // An authenticated member has proof that another process runs on a copy of this one's data directory.
+  virtual void on_declared_duplicate(ProcessId /*by*/) {}
   // Is this the disk that the process had before (R3 e)? Then remember it, durably.
   [[nodiscard]] virtual absl::Status check_stores(const PeerIdentity& peer) = 0;
   [[nodiscard]] virtual absl::Status remember_stores(const PeerIdentity& peer) = 0;
@@ -121,7 +127,12 @@ class PeerLinks final : private PeerLinkOwner {
   void check_stores();
   void tell_generations(ProcessId process, const peer::StoreGenerations& mine);  // if a link stands
 
+  // Sends a ping with `challenge` if a link is open. echoed_by() returns it once that link has responded.
+  void challenge(ProcessId process, std::uint64_t challenge);
+  [[nodiscard]] std::uint64_t echoed_by(ProcessId process);
+
   // Sends `report` on every later link and with every Welcome. If it has changed, also sends it on every open link.
+  // Later hellos carry its identity.
   void set_report(const peer::NodeReport& report);
   // Returns the last report on the latest link to `process`, even if that link has closed. Returns null if there was
   // none, as with older versions, or if the process is removed. The pointer is valid until the next handler runs.

@@ -93,7 +93,7 @@ void FileRequests::create(CallId call) {
     return refuse(call, 400, "Upload-Length must be the size of the file in bytes, at least 1");
   }
   const storage::UploadAbout about{at(call).proof.user, *conversation, size_bytes};
-  const bool wants_url = metadata.contains("direct") && files_.direct && files_.direct->gives_urls();
+  const bool wants_url = metadata.contains("direct") && files_.direct && files_.direct->gives_upload_urls();
   ask(call, UploadCall{*conversation, size_bytes}, [this, call, about, wants_url](const FileAnswer& granted) {
     if (granted.code != 0) return refuse(call, granted);
     on_disk(

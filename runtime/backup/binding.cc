@@ -7,6 +7,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/backup/history_guard.h"
+#include "runtime/base/logging.h"
+#include "runtime/cluster/identity_file.h"
+#include "runtime/config/cluster_plan.h"
 #include "storage/durable_file.h"
 #include "storage/format.h"
 
@@ -31,7 +34,48 @@ absl::StatusOr<storage::Format> first_store_format(const Config& config) {
   return storage::read_format(config.data_dir + "/store");
 }
 
+// A node without an ID may be a new disk of the cluster that owns the history, so it only gets a warning.
+absl::Status check_configured_owner(const Config& config, const Repository& root, const std::string& expected) {
+  const absl::StatusOr<storage::Format> format = first_store_format(config);
+  const absl::StatusOr<identity::Record> record = read_identity(config.data_dir);
+  if (!record.ok() && (!absl::IsNotFound(format.status()) || config.cluster_id.empty())) return absl::OkStatus();
+  const identity::Identity own = record.value_or(identity::Record()).identity();
+  const std::string name = history_name(HistoryEpoch(std::max(own.epoch(), 1U)),
+                                        format.ok() ? format->cluster : cluster_id_bytes(config.cluster_id));
+  CHASQUI_ASSIGN(histories, root.histories());
+  if (!std::ranges::binary_search(histories, name)) return absl::OkStatus();
+  CHASQUI_ASSIGN(history, read_owner(root.unchecked_history(name)));
+  history.was_owned = expected == name;
+  absl::Status status = check_history_owner(own, history);
+  if (status.ok() || !own.id().empty()) return status;
+  logging::log(logging::Level::Warn,
+               "backup.destination has the backups of a cluster with this cluster.id: unless this node replaces a disk "
+               "of that cluster, it cannot use the destination");
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+std::string place_warning(const Location& location, const std::string& data_dir) {
+  namespace fs = std::filesystem;
+  if (location.url.empty() || location.is_s3()) return "";
+  std::error_code ignored;
+  const auto resolve = [&ignored](const std::string& path) {
+    return (fs::weakly_canonical(fs::absolute(path, ignored), ignored) / "").string();
+  };
+  const std::string outer = resolve(data_dir);
+  if (outer.empty() || !resolve(location.url).starts_with(outer)) return "";
+  return absl::StrCat("The backup destination ", location.url,
+                      " is inside the data directory, so losing or emptying that directory also destroys the backup. "
+                      "Use another machine's storage.");
+}
+
+absl::StatusOr<identity::Storage> read_owner(const Repository& history) {
+  CHASQUI_ASSIGN(catalog, history.list(catalog_folder));
+  const absl::StatusOr<std::string> claim = history.get(claim_path);
+  if (!absl::IsDataLoss(claim.status())) CHASQUI_TRY(claim.status());
+  return identity::Storage{claim.ok() ? identity::parse_claim(*claim) : std::nullopt, catalog.empty()};
+}
 
 Location location_of(const Config& config) {
   return {config.backup_destination, config.backup_key_file,  config.backup_s3_keys,
@@ -90,6 +134,9 @@ absl::Status check_destination(const Config& config) {
     if (key.ok()) break;
   }
   CHASQUI_TRY(key);
+  CHASQUI_TRY(check_configured_owner(config, root, expected));
+  if (const std::string warning = place_warning(location_of(config), config.data_dir); !warning.empty())
+    logging::log(logging::Level::Warn, warning);
   const std::string probe = "checks/" + absl::BytesToHexString(storage::random_store_id());
   CHASQUI_TRY(root.put(probe, ""));
   CHASQUI_TRY(root.get(probe).status());

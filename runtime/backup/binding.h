@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "core/backup/ownership.h"
 #include "runtime/backup/repository.h"
 #include "runtime/config/config.h"
 
@@ -20,7 +21,14 @@ namespace chasqui::backup {
 // The same, and durable. Call it before the stores can change their format.
 [[nodiscard]] absl::StatusOr<format::Binding> update_binding(const Config& config);
 
-// For --check-config: the destination is reachable and writable, the key fits, and the expected history is there.
+// Returns a warning if the destination is inside the data directory, and otherwise "".
+[[nodiscard]] std::string place_warning(const Location& location, const std::string& data_dir);
+
+// Whose `history` is, for core/backup/ownership.h. It does not set `was_owned`.
+[[nodiscard]] absl::StatusOr<identity::Storage> read_owner(const Repository& history);
+
+// For --check-config: the destination is reachable and writable, the key fits, and the expected history is there and is
+// this cluster's.
 [[nodiscard]] absl::Status check_destination(const Config& config);
 
 }  // namespace chasqui::backup

@@ -10,6 +10,7 @@
 #include "runtime/backup/holdback_text.h"
 #include "runtime/base/background_priority.h"
 #include "runtime/base/logging.h"
+#include "runtime/cluster/identity_file.h"
 
 namespace chasqui::backup {
 namespace {
@@ -28,6 +29,7 @@ Settings settings_of(const Config& config, std::uint64_t process, const Server& 
   settings.snapshot_interval = seconds(static_cast<std::int64_t>(config.backup_snapshot_interval_h) * 3'600);
   settings.verify_interval = {240 * settings.archive_interval.ns};  // an hour by default
   settings.keep_ms = static_cast<std::int64_t>(config.backup_keep_days) * 86'400'000;
+  settings.seat = seat_of(config.data_dir);
   settings.expected_history = binding.history();
   settings.is_destination_changed = binding.is_changed();
   settings.file_name = std::move(file_name);

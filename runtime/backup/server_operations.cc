@@ -28,9 +28,10 @@ ServerOperations::ServerOperations(const Config& config, Repository root, const 
       throttle_(config.backup_bytes_per_s),
       binding_(std::move(binding)) {}
 
-// Without the history's marker, every operation fails, except the listing with which the guard looks for its remains.
+// Without the history's marker, every operation fails, except the reads with which the guard looks for its remains.
 Result ServerOperations::perform(LaneId lane, Operation operation) {
-  if (lane == LaneId::Archive && !has_marker_ && std::holds_alternative<ListObjects>(operation))
+  const bool is_read = std::holds_alternative<ListObjects>(operation) || std::holds_alternative<GetObjects>(operation);
+  if (lane == LaneId::Archive && !has_marker_ && is_read)
     return perform_on_objects(root_.unmarked_history(history_name()), operation).value();
   const bool is_about_marker =
       std::holds_alternative<OpenHistory>(operation) || std::holds_alternative<PutHistoryMarker>(operation);

@@ -162,8 +162,51 @@ void PeerExchange::tell(ProcessId process, PeerMail::Word word, std::uint32_t le
   }
 }
 
+PeerRefusal PeerExchange::check_identity(const PeerIdentity& peer) {
+  if (identities_.own == nullptr) return {};
+  const std::string who = absl::StrCat("node ", peer.process.value());
+  const std::optional<identity::Identity> theirs = identity::parse_from_peer(peer.generated);
+  if (!theirs) return {"garbage", who + " sent a malformed identity"};
+  const absl::Status status = identity::check_peer(plan_.process, identities_.own->get(), peer.process, *theirs);
+  if (!status.ok()) return {"identity", std::string(status.message())};
+  if (!memory_.check(peer).ok()) return {};  // It has other stores, so it is not a copy. check_stores() refuses it.
+
+  const identity::Presence presence =
+      runs_.judge(peer.process, peer.run, {links_.is_linked(peer.process), links_.echoed_by(peer.process)});
+  if (presence == identity::Presence::Alone) return {};
+  if (presence == identity::Presence::Unknown) {
+    links_.challenge(peer.process, peer.run);
+    return {"earlier run", who + " has started again, and must wait until its earlier connection has closed"};
+  }
+  return {"duplicate", who + " runs twice, on copies of one data directory: the copy that is not connected must stop",
+          0, peer::PeerClosing::DUPLICATE};
+}
+
+void PeerExchange::on_peer_identity(const PeerIdentity& peer) {
+  runs_.connected(peer.process, peer.run);
+  if (identities_.own != nullptr) identities_.hear(peer);
+}
+
+bool PeerExchange::has_started_empty(const PeerIdentity& peer) const {
+  const std::optional<identity::Identity> theirs = identity::parse_from_peer(peer.generated);
+  if (identities_.own == nullptr || !theirs || !theirs->id().empty() || !identities_.is_founder(peer.process))
+    return false;
+  const std::map<NodeId, std::string> known = memory_.stores();
+  const auto is_missing = [&](const PeerProcess& other) {
+    return !other.is_removed && plan_.is_neighbour(other.process) && !known.contains(other.nodes.front());
+  };
+  const bool is_last = plan_.is_neighbour(peer.process) && std::ranges::count_if(plan_.others, is_missing) == 1;
+  return !known.contains(peer.stores.begin()->first) &&
+         identity::needs_replacement(identities_.own->get(), *theirs, is_last);
+}
+
 absl::Status PeerExchange::check_stores(const PeerIdentity& peer) {
   absl::Status known = memory_.check(peer);
+  if (known.ok() && has_started_empty(peer)) {
+    known = absl::FailedPreconditionError(absl::StrCat(
+        "node ", peer.process.value(), " has started empty, but its cluster was restored: give it its restored data ",
+        "directory, or run chasqui cluster replace ", peer.process.value()));
+  }
   if (known.ok()) {
     refused_.erase(peer.process);
   } else {
@@ -195,9 +238,19 @@ void PeerExchange::check_own_generations(ProcessId process, const peer::StoreGen
 }
 
 void PeerExchange::on_declared_lost(ProcessId by, HistoryEpoch epoch) {
-  absl::Status status = absl::DataLossError(absl::StrCat(
+  halt(absl::StrCat(
       "node ", by.value(), " reports that the cluster was recovered without this node in history epoch ", epoch.value(),
       ". Never start a server on this data directory again; the machine can join the cluster with an empty one"));
+}
+
+void PeerExchange::on_declared_duplicate(ProcessId by) {
+  halt(absl::StrCat("node ", by.value(), " reports that node ", plan_.process.value(),
+                    " runs twice, on copies of one data directory. Never start a server on this copy again. If no "
+                    "other copy remains, empty it and run chasqui cluster replace on another node"));
+}
+
+void PeerExchange::halt(const std::string& reason) {
+  absl::Status status = absl::DataLossError(reason);
   status.SetPayload(storage::needs_operator, absl::Cord());
   if (generations_) generations_->first_store().fail(status);
 }

@@ -19,8 +19,10 @@
 #include <string>
 #include <vector>
 
+#include "core/identity/copies.h"
 #include "core/io.h"
 #include "net/peer/peer_links.h"
+#include "runtime/cluster/own_identity.h"
 #include "runtime/cluster/peer_memory.h"
 #include "runtime/cluster/store_generations.h"
 #include "runtime/config/cluster_plan.h"
@@ -42,6 +44,12 @@ class PeerExchange final : private PeerLinksOwner {
   void follow(const ClusterPlan& plan);  // its others and neighbours have changed
   void on_join(std::function<void(const peer::Join&, Welcomed)> join) { join_ = std::move(join); }
   void watch(std::unique_ptr<StoreGenerations> generations);  // once, before any link
+  struct IdentityHooks {
+    const OwnIdentity* own = nullptr;  // outlives the exchange
+    std::function<bool(ProcessId)> is_founder;
+    std::function<void(const PeerIdentity&)> hear;  // see PeerLinksOwner::on_peer_identity()
+  };
+  void check_identities(IdentityHooks hooks) { identities_ = std::move(hooks); }  // once, before any link
   void stop();
   // Of a process that was refused lately since its stores are not those that it had; nullptr: none was.
   [[nodiscard]] const PeerIdentity* refused_with(ProcessId process) const;
@@ -67,6 +75,8 @@ class PeerExchange final : private PeerLinksOwner {
   bool put(Box& box, PeerMail mail);
   void share_generations();  // now, and again and again
   void request_repairs();
+  [[nodiscard]] bool has_started_empty(const PeerIdentity& peer) const;
+  void halt(const std::string& reason);
   void tell(ProcessId process, PeerMail::Word word, std::uint32_t level = levels::first);
 
   void on_peer_frame(std::size_t thread, NodeId from, NodeId to, std::string frame) override;
@@ -79,6 +89,9 @@ class PeerExchange final : private PeerLinksOwner {
   void on_peer_shards(ShardCount shards) override {
     if (on_shards_) on_shards_(shards);
   }
+  [[nodiscard]] PeerRefusal check_identity(const PeerIdentity& peer) override;
+  void on_peer_identity(const PeerIdentity& peer) override;
+  void on_declared_duplicate(ProcessId by) override;
   [[nodiscard]] absl::Status check_stores(const PeerIdentity& peer) override;
   [[nodiscard]] absl::Status remember_stores(const PeerIdentity& peer) override;
   void on_peer_generation(const peer::StoreGenerations::Store& its) override;
@@ -93,6 +106,8 @@ class PeerExchange final : private PeerLinksOwner {
   ClusterPlan plan_;  // its others and neighbours: first reactor's thread
   std::function<void(const peer::Join&, Welcomed)> join_;
   PeerMemory& memory_;
+  IdentityHooks identities_;
+  identity::PeerRuns runs_;
   std::function<void(RepairRequested)> on_repair_;
   std::function<void(ShardCount)> on_shards_;
   std::function<void(std::size_t)> wake_;

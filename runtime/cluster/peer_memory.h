@@ -44,6 +44,8 @@ class PeerMemory {
   [[nodiscard]] absl::Status remember(const PeerIdentity& peer);
 
   [[nodiscard]] std::map<NodeId, std::string> stores() const;
+  // Whether the store of `node` is known from a link to it, and not from the cluster map.
+  [[nodiscard]] bool has_met(NodeId node) const { return stores_.contains(node) && stores_.at(node).since == 0; }
 
   // A state.ClusterMap, as the nodes of this process gave it to be kept; empty: none did. Durable when it returns OK.
   [[nodiscard]] std::string map() const;

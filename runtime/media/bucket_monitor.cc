@@ -89,6 +89,11 @@ absl::Status BucketMonitor::probe() {
   ObjectStore& store = files_.objects->store();
   const std::string prefix = files_.direct->staging_name(ShardId(), "");
   CHASQUI_TRY(store.list(prefix, "").status());
+  // A node that has just started needs a few requests to check that the folder is its own.
+  for (int waits = 0; waits < 300 && absl::IsAborted(store.write_permit()); ++waits) {
+    if (!throttle_.sleep(std::chrono::milliseconds(50))) return absl::CancelledError("the server is shutting down");
+  }
+  CHASQUI_TRY(store.write_permit());
   const std::uint64_t failures = files_.objects->counts().failures;
   if (!config_.direct_transfers || (failures == failures_seen_ && mono_now() < next_write_probe_))
     return absl::OkStatus();

@@ -66,8 +66,8 @@ void FileMover::start() {
       const std::int64_t before = clock_ns(CLOCK_THREAD_CPUTIME_ID);
       look();
       constexpr std::int64_t share = 20;  // of one core, at most a twentieth
-      const std::chrono::nanoseconds pause(
-          std::max(looked_each(options_.keep_local_h).ns, share * (clock_ns(CLOCK_THREAD_CPUTIME_ID) - before)));
+      const std::chrono::nanoseconds pause(std::max(looked_each(awaits_permit_ ? 0 : options_.keep_local_h).ns,
+                                                    share * (clock_ns(CLOCK_THREAD_CPUTIME_ID) - before)));
       std::unique_lock lock(mutex_);
       wake_.wait_for(lock, pause, [this] { return is_stopping_.load(); });
     }
@@ -111,8 +111,12 @@ std::size_t FileMover::place_of(std::size_t node, ShardId shard) const {
 // ------------------------------------------------------------------------------------------------------------- there
 
 void FileMover::look() {
-  is_away_ = has_failed_ = false;
+  is_away_ = has_failed_ = awaits_permit_ = false;
   if (const absl::Status status = objects_.store().list(options_.begin, "").status(); !status.ok()) return tell(status);
+  const absl::Status permit = objects_.store().write_permit();
+  awaits_permit_ = absl::IsAborted(permit) || absl::IsUnavailable(permit);
+  if (absl::IsAborted(permit)) return;
+  if (!permit.ok()) return tell(permit);
   files_.blobs->for_each([this](const std::string& hash) {
     if (goes_on()) move(hash);
   });

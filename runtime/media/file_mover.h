@@ -87,6 +87,7 @@ class FileMover {
   const Options options_;
   bool is_away_ = false;           // what is left of this look is for the next one
   bool has_failed_ = false;        // in this look
+  bool awaits_permit_ = false;     // so the next look follows soon
   std::string told_;               // the failure that was logged last; empty: all is well
   std::uint64_t files_moved_ = 0;  // in this look
   std::uint64_t bytes_moved_ = 0;

@@ -11,7 +11,6 @@
 #include "net/clock.h"
 #include "runtime/backup/binding.h"
 #include "runtime/base/status_macros.h"
-#include "runtime/config/object_config.h"
 #include "runtime/process/store_layout.h"
 #include "storage/export.h"
 
@@ -30,7 +29,11 @@ void add_to_round(const Reactor& reactor, backup::RoundRequest& request) {
 
 }  // namespace
 
-absl::Status BackupDriver::open(const FileStore& files, const backup::format::Binding& binding) {
+absl::Status BackupDriver::open(const FileStore& files, const backup::format::Binding& binding, const OwnIdentity& own,
+                                std::string objects_folder) {
+  identity_ = &own;
+  objects_folder_ = std::move(objects_folder);
+  place_warning_ = backup::place_warning(backup::location_of(config_), config_.data_dir);
   if (config_.backup_destination.empty()) return absl::OkStatus();
   CHASQUI_ASSIGN(root, backup::Repository::open(backup::location_of(config_)));
   const ClusterPlan& plan = nodes_.plan();
@@ -83,6 +86,7 @@ void BackupDriver::request_round() {
                  [this, request] {
                    request->members = members();
                    request->is_newcomer = is_newcomer();
+                   request->identity = identity_->for_storage();
                    request->confirmed_time = nodes_.first().watch().permit.time;
                    request->urgent = std::exchange(archive_wanted_, {});
                    continuous_->request_round(std::move(*request));
@@ -114,6 +118,7 @@ void BackupDriver::finish(bool is_alone) {
   backup::RoundRequest request;
   request.members = members();
   request.is_newcomer = is_newcomer();
+  request.identity = identity_->for_storage();
   for (const auto& reactor : nodes_.reactors()) {
     reactor->write_rows();
     add_to_round(*reactor, request);
@@ -183,7 +188,7 @@ api::NodeBackup BackupDriver::description(const backup::Server::Replicas& replic
   info.set_object_store_ca(absolute_path(config_.object_store_ca));
   info.set_object_store_proxy(config_.object_store_proxy);
   info.set_object_store_region(config_.object_store_region);
-  if (!config_.object_store.empty()) info.set_object_names(object_names_begin(config_, nodes_.format().cluster));
+  if (!config_.object_store.empty()) info.set_object_names(objects_folder_);
   boost::json::object applied;
   for (const ReplicaPosition& replica : replicas)
     applied[absl::StrCat(replica.shard.value())] = replica.applied.value();

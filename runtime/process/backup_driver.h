@@ -15,6 +15,7 @@
 #include "proto/cluster_api.pb.h"
 #include "runtime/backup/continuous.h"
 #include "runtime/base/worker.h"
+#include "runtime/cluster/own_identity.h"
 #include "runtime/config/config.h"
 #include "runtime/media/file_store.h"
 #include "runtime/process/local_nodes.h"
@@ -29,8 +30,10 @@ class BackupDriver {
   BackupDriver(const Config& config, const LocalNodes& nodes, std::function<bool()> is_ready)
       : config_(config), nodes_(nodes), is_ready_(std::move(is_ready)) {}
 
-  // Call it once the stores are open. Without backup.destination, it does nothing. `files` outlives the driver.
-  [[nodiscard]] absl::Status open(const FileStore& files, const backup::format::Binding& binding);
+  // Call it once the stores are open. Without backup.destination, it starts nothing. `files` and `own` outlive the
+  // driver.
+  [[nodiscard]] absl::Status open(const FileStore& files, const backup::format::Binding& binding,
+                                  const OwnIdentity& own, std::string objects_folder);
   void start();
   void on_archive_wanted(ShardId shard);  // any thread
   // Archives the last entries. Call it once all reactors have stopped. `is_alone`: the cluster has no other process.
@@ -40,6 +43,7 @@ class BackupDriver {
 
   // The recovery point and its problems, or nullopt without backup.destination.
   [[nodiscard]] std::optional<boost::json::object> status() const;
+  [[nodiscard]] const std::string& place_warning() const { return place_warning_; }  // see binding.h
   void add_stats(boost::json::object& stats) const;
 
   // Calls `done` on the first node's thread. Returns Unavailable while this process has no up-to-date replicas, or if
@@ -57,6 +61,9 @@ class BackupDriver {
   const Config& config_;
   const LocalNodes& nodes_;
   const std::function<bool()> is_ready_;
+  const OwnIdentity* identity_ = nullptr;
+  std::string objects_folder_;
+  std::string place_warning_;
   std::unique_ptr<backup::ContinuousBackup> continuous_;  // null without backup.destination
   std::set<ShardId> archive_wanted_;                      // for the next round
   std::unique_ptr<Worker> checkpoints_;                   // null until the first checkpoint

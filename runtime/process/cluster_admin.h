@@ -39,7 +39,8 @@ class ClusterAdminOwner {
   [[nodiscard]] virtual OwnPeer own_peer() const = 0;
   // Lets a standalone server accept peers at `address`, and saves that address.
   [[nodiscard]] virtual absl::Status open_peer_port(const std::string& address) = 0;
-  [[nodiscard]] virtual PeerExchange* exchange() const = 0;  // not null if the plan has other processes
+  [[nodiscard]] virtual std::string identity_id() const = 0;  // empty until it is generated
+  [[nodiscard]] virtual PeerExchange* exchange() const = 0;   // not null if the plan has other processes
   [[nodiscard]] virtual NodeReports current_reports() const = 0;
   [[nodiscard]] virtual StatusWarnings warnings() const = 0;  // about certificates and settings
   // Calls `done` with the statistics of the process as a JSON object.

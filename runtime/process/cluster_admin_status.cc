@@ -4,6 +4,7 @@
 #include <memory>
 #include <set>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/meta/wishes.h"
 #include "net/clock.h"
@@ -97,6 +98,7 @@ api::ClusterStatus ClusterAdmin::status_of(const ShardSummary& summary) const {
   if (placement->map_founded() > 0 && placement->moves_since(placement->shard_of_map()) != 0) moving++;
 
   status.set_cluster(config_.cluster_id);
+  if (const std::string id = owner_.identity_id(); !id.empty()) status.set_identity(absl::BytesToHexString(id));
   add_processes(summary.leads, status);
   status.set_moving(moving);
   for (const std::uint64_t process : processes_with_map()) status.add_map_at(process);

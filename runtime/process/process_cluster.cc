@@ -98,6 +98,7 @@ std::uint64_t ProcessNodes::zones_hash() const {
 void ProcessNodes::make_exchange() {
   PeerIdentity self{plan_.process, stores_[0]->format().cluster, stores_[0]->format().shards, {}};
   self.zones_hash = zones_hash();
+  self.run = xxh3_64(storage::random_store_id()) | 1;
   std::map<NodeId, storage::NodeStore*> own;
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
     self.stores[plan_.nodes[place]] = stores_[place]->format().store;
@@ -108,6 +109,7 @@ void ProcessNodes::make_exchange() {
   exchange_ = std::make_unique<PeerExchange>(plan_, std::move(self), peer_tls_, *memory_, nodes_.loops(),
                                              [this](std::size_t place) { reactors_[place]->wake(); });
   exchange_->watch(std::make_unique<StoreGenerations>(config_.data_dir, std::move(own)));
+  exchange_->check_identities(identity_hooks());
   exchange_->on_join([this](const peer::Join& join, PeerLinksOwner::Welcomed done) { on_join(join, std::move(done)); });
   exchange_->on_shards([this](ShardCount shards) { on_peer_shards(shards); });
   exchange_->on_repair([this](RepairRequested request) { reactors_[0]->step_now(std::move(request)); });

@@ -7,6 +7,7 @@
 
 #include "net/clock.h"
 #include "runtime/config/object_config.h"
+#include "runtime/media/owned_store.h"
 #include "runtime/media/s3/open_object_store.h"
 #include "runtime/process/process_nodes.h"
 #include "storage/durable_file.h"
@@ -30,11 +31,16 @@ absl::Status ProcessNodes::open_files() {
   }
   auto objects = open_object_store(config_);
   if (objects.ok() && *objects) {
-    files_.objects = std::make_unique<ObjectFiles>(*std::move(objects), *files_.blobs, files_.pulled);
+    const S3Address bucket = S3Address::parse(config_.object_store).value();
+    const auto period_ms =
+        static_cast<std::int64_t>(std::clamp<std::uint64_t>(config_.limits.file_sweep_ms, 1'000, 20'000));
+    auto owned = std::make_unique<OwnedStore>(
+        *std::move(objects), *identity_,
+        OwnedStore::Options{bucket.origin + bucket.path, objects_folder(), plan_.process, milliseconds(period_ms)});
+    files_.objects = std::make_unique<ObjectFiles>(std::move(owned), *files_.blobs, files_.pulled);
     std::optional<ClientAccess> access;
     if (const auto address = direct_address(config_)) access = {*address, config_.direct_url_rewrites_host};
-    files_.direct = std::make_unique<DirectObjects>(
-        *files_.objects, object_names_begin(config_, stores_[0]->format().cluster), std::move(access));
+    files_.direct = std::make_unique<DirectObjects>(*files_.objects, objects_folder(), std::move(access));
   }
   return objects.status();
 }
@@ -50,8 +56,8 @@ void ProcessNodes::begin_to_keep_files() {
   }
   file_rows_ = std::make_unique<FileRows>(std::move(stores));
   if (files_.objects) {
-    FileMover::Options options{object_names_begin(config_, stores_[0]->format().cluster), plan_.nodes, &placement_,
-                               config_.keep_local_h, config_.keep_objects_h};
+    FileMover::Options options{objects_folder(), plan_.nodes, &placement_, config_.keep_local_h,
+                               config_.keep_objects_h};
     file_mover_ = std::make_unique<FileMover>(files_, *file_rows_, std::move(options));
     files_.objects->on_missing_object([this](const std::string& hash) { return file_mover_->learn(hash).ok(); });
   }

@@ -26,7 +26,9 @@ bool rewrite_if_damaged(const absl::Status& damage, const std::function<absl::St
 // Rebuilding a store would not repair these files, and its restart would fail on them, so they never count as damage of
 // a store.
 bool ProcessNodes::check_identity_files() {
-  const bool is_memory_intact = rewrite_if_damaged(memory_->verify_file(), [this] { return memory_->write(); });
+  const bool is_id_intact = rewrite_if_damaged(identity_->verify_file(), [this] { return identity_->write(); });
+  const bool is_memory_intact =
+      rewrite_if_damaged(memory_->verify_file(), [this] { return memory_->write(); }) && is_id_intact;
   if (!member_) return is_memory_intact;
   const bool is_member_intact = rewrite_if_damaged(read_member(config_.data_dir).status(),
                                                    [this] { return write_member(config_.data_dir, *member_); });

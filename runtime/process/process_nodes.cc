@@ -50,10 +50,12 @@ absl::Status ProcessNodes::open() {
   if (absl::Status status = take_welcome(); !status.ok()) {
     return status;
   }
+  CHASQUI_TRY(open_identity());
   follow_map();
+  update_identity(nullptr);
   unlink((config_.data_dir + "/listen").c_str());  // of an earlier run; the locks on the stores are ours by now
   const absl::Status status = open_files();
-  return status.ok() ? backup_.open(files_, binding) : status;
+  return status.ok() ? backup_.open(files_, binding, *identity_, objects_folder()) : status;
 }
 
 std::string ProcessNodes::store_directory(std::size_t place) const {
@@ -130,6 +132,7 @@ void ProcessNodes::run() {
     log_warnings();
     measure_cells();
     publish_address();
+    gather_identity();
     backup_.start();
   });
 

@@ -17,6 +17,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -89,6 +90,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   // ClusterAdminOwner
   [[nodiscard]] OwnPeer own_peer() const override;  // this and the next: process_changes.cc
   [[nodiscard]] absl::Status open_peer_port(const std::string& address) override;
+  [[nodiscard]] std::string identity_id() const override { return identity_->get().id(); }
   [[nodiscard]] PeerExchange* exchange() const override { return exchange_.get(); }
   [[nodiscard]] NodeReports current_reports() const override;  // this and the next: process_warnings.cc
   [[nodiscard]] StatusWarnings warnings() const override;
@@ -101,6 +103,15 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   void make_exchange();
   void follow_map();  // the one that is kept
   [[nodiscard]] std::uint64_t zones_hash() const;
+
+  // process_cluster_identity.cc
+  [[nodiscard]] absl::Status check_directory_is_own() const;
+  [[nodiscard]] absl::Status open_identity();
+  [[nodiscard]] std::string objects_folder() const;  // in the object store
+  [[nodiscard]] std::set<ProcessId> other_members() const;
+  void update_identity(const PeerIdentity* heard);
+  void gather_identity();  // repeats until the cluster has one
+  [[nodiscard]] PeerExchange::IdentityHooks identity_hooks();
 
   // process_changes.cc
   void on_join(const peer::Join& join, PeerLinksOwner::Welcomed done);
@@ -156,6 +167,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   ClusterPlan plan_;
   MonoTime started_;
   std::unique_ptr<PeerMemory> memory_;
+  std::unique_ptr<OwnIdentity> identity_;
   std::optional<peer::Welcome> member_;  // none: its configuration says who it is
   state::ClusterMap map_;                // as kept; first one's thread
   SharedPlacement placement_;

@@ -36,6 +36,7 @@ absl::Status ProcessNodes::open_stores() {
   std::uint64_t nodes = memory_->nodes_per_process();
   if (nodes == 0 && stored && config_.peers.size() < 2) nodes = stored->core_nodes;
   CHASQUI_TRY(open_plan(nodes != 0 ? nodes : nodes_for(config_, machine, shards)));
+  CHASQUI_TRY(check_directory_is_own());
   if (member_) shards.value = member_->shards();
 
   const std::uint64_t cache_bytes = block_cache_bytes_for(config_, machine);

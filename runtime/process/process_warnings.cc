@@ -52,6 +52,7 @@ void ProcessNodes::update_report() {
   report_ = make_own_report(config_, tls_.get(), uses_certificates ? peer_tls_.get() : nullptr);
   cell_load_.add_to(report_);
   if (bucket_monitor_) *report_.mutable_object_store() = bucket_monitor_->report();
+  report_.set_identity(identity_->get().SerializeAsString());
   if (exchange_) exchange_->links().set_report(report_);
 }
 
@@ -73,6 +74,8 @@ StatusWarnings ProcessNodes::warnings() const {
   add_certificate_warnings(reports, now().wall, all);
   add_bucket_warnings(reports, all);
   add_setting_warnings(reports, plan_.process, all);
+  if (!backup_.place_warning().empty())
+    all.push_back({"backup_in_data_directory", "backup.destination", {}, backup_.place_warning()});
   return all;
 }
 

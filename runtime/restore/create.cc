@@ -15,6 +15,7 @@
 #include "runtime/backup/writer.h"
 #include "runtime/base/background_priority.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/cluster/identity_file.h"
 #include "runtime/media/s3/open_object_store.h"
 #include "runtime/restore/job.h"
 
@@ -165,8 +166,7 @@ std::optional<std::size_t> shard_ahead(const backup::Inventory& inventory, const
   return std::nullopt;
 }
 
-// A history is named after cluster.id, so nodes that start empty have the same one. Their backup would replace the real
-// one as the newest, and a later prune would remove the real one.
+// The backup of an older copy would replace the real one as the newest, and a later prune would remove the real one.
 absl::Status check_server_continues(const backup::Repository& history, const std::string& data_dir) {
   constexpr int attempts = 100;  // a follower needs a moment to catch up
   CHASQUI_ASSIGN(inventory, backup::run_survey(history, {}));
@@ -180,6 +180,24 @@ absl::Status check_server_continues(const backup::Repository& history, const std
         " than this node. The nodes were emptied or returned to an older copy, or another cluster has the same "
         "cluster.id. Restore that backup, or use another destination"));
   }
+}
+
+// Refuses another cluster's history, and claims one that has no owner.
+absl::Status claim_history(const backup::Repository& history, const std::string& data_dir) {
+  const absl::StatusOr<identity::Record> record = read_identity(data_dir);
+  if (absl::IsNotFound(record.status())) return check_server_continues(history, data_dir);  // It runs an older version.
+  CHASQUI_TRY(record.status());
+  CHASQUI_ASSIGN(storage, backup::read_owner(history));
+  if (!storage.claim && !storage.is_empty) {  // If all backups are newer than this node, only the claim may be lost.
+    CHASQUI_ASSIGN(inventory, backup::run_survey(history, {}));
+    CHASQUI_ASSIGN(format, storage::read_format(data_dir + "/store"));
+    storage.was_owned = inventory.backups.empty() || inventory.backups.front().started_ms >= format.created_ms;
+  }
+  if (const absl::Status status = backup::check_history_owner(record->identity(), storage); !status.ok())
+    return absl::FailedPreconditionError(absl::StrCat("cannot use the destination: ", status.message()));
+  CHASQUI_TRY(check_server_continues(history, data_dir));
+  const auto claim = identity::next_claim(record->identity(), storage, xxh3_64(storage::random_store_id()));
+  return claim ? history.put(backup::claim_path, claim->SerializeAsString()) : absl::OkStatus();
 }
 
 }  // namespace
@@ -198,7 +216,7 @@ absl::Status run_create(Job& job) {
   if (!job.args.starts_new_archive) CHASQUI_TRY(check_history_is_there(root, location, info));
   if (is_local && !location.is_s3()) CHASQUI_TRY(storage::make_directory(location.url));
   CHASQUI_ASSIGN(history, root.open_or_create_history(field(info, "history")));
-  CHASQUI_TRY(check_server_continues(history, data_dir));
+  CHASQUI_TRY(claim_history(history, data_dir));
   CHASQUI_ASSIGN(backup, backup::newest_backup(history));
   wire::Cells cells = cells_of_server(info);
   if (backup.id != 0) cells.merge(backup.cells.all());  // this node may not have heard of the newest
@@ -211,6 +229,7 @@ absl::Status run_create(Job& job) {
     backup = started;
   }
   job.result = {{"history", info.at("history")}, {"backup", backup.id}, {"resumed", resumes}};
+  if (const std::string warning = backup::place_warning(location, data_dir); !warning.empty()) job.warn(warning);
   CHASQUI_TRY(is_local ? upload_local_shards(job, data_dir, info, history, backup)
                        : wait_for_nodes(job, data_dir, history, backup));
   job.result["complete"] = backup.is_complete;

@@ -7,10 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/levels.h"
+#include "core/identity/agreement.h"
 #include "net/clock.h"
 #include "net/peer/joining.h"
 #include "runtime/backup/binding.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/cluster/identity_file.h"
 #include "runtime/cluster/peer_memory.h"
 #include "runtime/config/cluster_plan.h"
 #include "runtime/process/store_layout.h"
@@ -26,6 +28,7 @@ struct Survivor {
   ClusterPlan plan;
   state::ClusterMap map;
   std::vector<std::unique_ptr<storage::NodeStore>> stores;  // their locks keep the server from starting
+  identity::Record record = {};
 
   [[nodiscard]] std::string work_dir() const { return data_dir + "/recovering"; }
 };
@@ -64,6 +67,13 @@ absl::StatusOr<Survivor> open_survivor(const Arguments& args, std::size_t number
     CHASQUI_ASSIGN(store, storage::NodeStore::open(options));
     survivor.stores.push_back(std::move(store));
   }
+  const absl::StatusOr<identity::Record> stored = read_identity(survivor.data_dir);
+  survivor.record = stored.value_or(identity::Record());
+  if (const absl::Status own = identity::check_process(survivor.record.identity(), plan.process); !own.ok())
+    return absl::InvalidArgumentError(absl::StrCat(survivor.data_dir, ": ", own.message()));
+  const identity::Start start{
+      plan.process, survivor.stores.front()->format().store, survivor.record.identity(), {}, !stored.ok()};
+  *survivor.record.mutable_identity() = identity::Agreement(start).identity();
   return survivor;
 }
 
@@ -104,6 +114,13 @@ class Recovery {
         return absl::InvalidArgumentError(
             absl::StrCat(survivor.data_dir, " must belong to another node of the same cluster"));
       }
+      const identity::Identity& own = survivor.record.identity();
+      if (!own.id().empty() && !identity_.id().empty() && !identity::is_same_cluster(own, identity_)) {
+        return absl::FailedPreconditionError(
+            absl::StrCat(survivor.data_dir,
+                         " belongs to another cluster, restore or recovery than the nodes before it: leave it out"));
+      }
+      if (identity_.id().empty()) identity_ = own;
       if (survivor.map.version() > map_.version()) map_ = survivor.map;
       for (const auto& store : survivor.stores) CHASQUI_TRY(add_replicas(*store, survivor.plan.process.value()));
       survivors_.push_back(std::move(survivor));
@@ -141,6 +158,11 @@ class Recovery {
     if (!source.ok())
       return absl::FailedPreconditionError(
           absl::StrCat(source.status().message(), ". Pass --no-backup to recover without the backup"));
+    CHASQUI_ASSIGN(owner, backup::read_owner(*history));
+    if (const absl::Status own = identity::check_storage(identity_, owner); owner.claim && !own.ok()) {
+      return absl::FailedPreconditionError(absl::StrCat("cannot use the backup in ", location.url, ": ", own.message(),
+                                                        ". Pass this cluster's with --from, or pass --no-backup"));
+    }
     root_ = std::make_unique<backup::Repository>(root);
     source_ = std::make_unique<Source>(*std::move(source));
     return absl::OkStatus();
@@ -276,7 +298,14 @@ class Recovery {
                        .keeps_direct_objects = true};
     report_reapplied(job_, epoch, begin_new_history(all->state(), history));
     install_map(all->state(), map);
-    return distribute(job_, std::move(all), placement, stores);
+    CHASQUI_TRY(distribute(job_, std::move(all), placement, stores));
+    const auto recovered =
+        identity::descend(identity_, identity::Identity::RECOVERED, storage::random_store_id(), epoch);
+    for (Survivor& survivor : survivors_) {
+      *survivor.record.mutable_identity() = recovered;
+      CHASQUI_TRY(write_rebuilt_identity(survivor.work_dir(), survivor.plan.process, survivor.record));
+    }
+    return absl::OkStatus();
   }
 
   // The old stores are kept, so the operator can undo an interrupted swap.
@@ -288,7 +317,7 @@ class Recovery {
     for (const Survivor& survivor : survivors_)
       CHASQUI_TRY(storage::write_file(survivor.data_dir, incomplete_file, advice));
     for (Survivor& survivor : survivors_) {
-      std::vector<std::string> names{"/CLUSTER", "/GENERATIONS"};
+      std::vector<std::string> names{"/CLUSTER", "/GENERATIONS", "/IDENTITY"};
       for (std::size_t place = 0; place < survivor.stores.size(); ++place)
         names.push_back(store_directory_in("", place));
       survivor.stores.clear();
@@ -315,7 +344,8 @@ class Recovery {
   std::set<std::uint64_t> processes_;
   std::set<HistoryEpoch> epochs_;
   storage::Format format_;
-  state::ClusterMap map_;  // the newest that a survivor has
+  identity::Identity identity_;  // before the recovery
+  state::ClusterMap map_;        // the newest that a survivor has
   wire::Cells cells_;
   std::map<ShardId, Choice> choices_;
   std::unique_ptr<backup::Repository> root_;

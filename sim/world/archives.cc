@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/digest.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
@@ -53,6 +54,7 @@ backup::Settings Archives::settings_of(std::uint32_t process) const {
   settings.cluster = "simulated";
   settings.shards = {plan_.shards};
   settings.nonce = processes_.at(process).life;
+  settings.seat = xxh3_64(world_.stores.store_of(world_.nodes.of_process(process).front()->index));
   settings.archive_interval = {interval_};
   settings.snapshot_interval = seconds(static_cast<std::int64_t>(dice.log_roll(10, 200)));
   settings.verify_interval = seconds(5);
@@ -120,6 +122,9 @@ void Archives::request_round(std::uint32_t number, bool repeats) {
   request.urgent = std::exchange(process.wanted, {});
   // The founders may all be gone before one has reached the destination, and no operator starts the archive here.
   request.is_newcomer = !plan_.is_founder(number) && destination_.marker.has_value();
+  request.identity = world_.identities.for_storage(number);
+  if (chance_ppm(noise(Concern::Archives, 90, static_cast<std::uint64_t>(now())), 100'000))
+    world_.identities.intrude(settings_of(number), request, clock_of(number));
   process.archiver->request_round(clock_of(number), std::move(request));
   follow_archiver(number);
 }

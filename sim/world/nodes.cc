@@ -66,6 +66,7 @@ void Nodes::rises(VirtualNode& node) {
   config.accounts = world_.http_api.configure(node);
   config.is_archived = world_.archives.takes_part(node);
   world_.stale_disks.started(node);
+  world_.identities.started(node);
   world_.retention.started(node);
   if (options_.on_node) options_.on_node(node.index, config, seed);
   node.node = std::make_unique<Node>(config, node.store, node.log.image(), seed);

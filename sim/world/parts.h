@@ -23,6 +23,7 @@
 #include "sim/world/hardware.h"
 #include "sim/world/hostiles.h"
 #include "sim/world/http_api.h"
+#include "sim/world/identities.h"
 #include "sim/world/items.h"
 #include "sim/world/late_scans.h"
 #include "sim/world/logins.h"
@@ -68,6 +69,7 @@ struct Parts {
   LateScans late_scans{course, *this};
   Blobs blobs{course, *this};
   Repairs repairs{course, *this};
+  Identities identities{course, *this};
   StaleDisks stale_disks{course, *this};
   Retention retention{course, *this};
   Backups backups{course, *this};

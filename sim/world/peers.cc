@@ -27,6 +27,7 @@ Peers::Peers(Course& course, Parts& world)
 // The nodes at that side are told about those at the other.
 void Peers::tell(PeerLink& link, std::size_t side, Told what) {
   link.sides[side].told = what;
+  world_.identities.link_changed(link.ends[side], link.ends[1 - side], what == Told::Reachable);
   for (const auto& node : world_.nodes.of_process(link.ends[side])) {
     for (const auto& peer : world_.nodes.of_process(link.ends[1 - side])) {
       if (peer == node) continue;

@@ -81,6 +81,7 @@ std::string Settling::unsettled() const {
   }
   if (world_.http_api.has_open_requests()) return "an HTTP request has no response";
   if (std::string out = world_.stores.who_is_out(); !out.empty()) return out;
+  if (std::string identity = world_.identities.unsettled(); !identity.empty()) return identity;
   if (std::string repair = world_.repairs.unsettled(); !repair.empty()) return repair;
   if (std::string missing = course_.judge().missing(); !missing.empty()) return missing;
   if (std::string backup = world_.recovery_points.unsettled(); !backup.empty()) return backup;

@@ -133,7 +133,7 @@ def emptied_nodes(site):
     site.backup("create")
     site.destroy()
     site.start_all()
-    assert "has a later state" in site.backup("create", code=1)["error"]
+    assert "another cluster with the same cluster.id" in site.backup("create", code=1)["error"]
     assert site.states() == ["complete"]
 
 

@@ -1,0 +1,73 @@
+#include <gtest/gtest.h>
+
+#include "core/backup/test_cluster.h"
+
+namespace chasqui::backup::ownership_test {
+namespace {
+
+// Runs a round of `other` on the destination of `owner`, and returns the number of its writes.
+std::uint64_t intrude(TestCluster& owner, TestCluster& other) {
+  other.destination = owner.destination;
+  other.now = owner.now;
+  other.rounds(1, false);
+  return other.destination.writes - owner.destination.writes;
+}
+
+TEST(Ownership, another_cluster_writes_nothing_even_if_the_claim_is_lost) {
+  TestCluster production(3, 3);
+  production.rounds(3);
+  TestCluster test(3, 3);
+  test.identity.set_id(std::string(identity::id_bytes, 'b'));
+  test.logs = production.logs;
+  EXPECT_EQ(intrude(production, test), 0U);
+  production.lose(claim_path);
+  production.destination.marker.reset();
+  EXPECT_EQ(intrude(production, test), 0U);
+  EXPECT_TRUE(absl::IsFailedPrecondition(test.report(1).archive_error));
+}
+
+TEST(Ownership, a_new_node_recognizes_its_history_without_the_claim) {
+  TestCluster cluster(1, 1);
+  cluster.rounds(3);
+  cluster.lose(claim_path);
+  cluster.start(2);
+  cluster.rounds(1);
+  EXPECT_TRUE(cluster.report(2).archive_error.ok());
+  EXPECT_TRUE(cluster.destination.objects.contains(claim_path));
+}
+
+TEST(Ownership, an_older_copy_writes_nothing) {
+  TestCluster original(1, 2);
+  original.rounds(3);
+  TestCluster copy(1, 2);
+  EXPECT_EQ(intrude(original, copy), 0U);
+  EXPECT_TRUE(absl::IsFailedPrecondition(copy.report(1).archive_error));
+}
+
+TEST(Ownership, an_exact_copy_writes_nothing_beside_its_original) {
+  TestCluster original(1, 2);
+  original.rounds(3);
+  TestCluster copy(1, 2);
+  copy.logs = original.logs;
+  copy.settings.seat = 2;
+  copy.start(1);
+  for (int round = 0; round < 5; ++round) {
+    EXPECT_EQ(intrude(original, copy), 0U);
+    original.rounds(1, false);
+  }
+  copy.rounds(5, false);
+  EXPECT_TRUE(absl::IsFailedPrecondition(copy.report(1).archive_error));
+}
+
+TEST(Ownership, a_moved_server_continues_after_two_intervals) {
+  TestCluster cluster(1, 2);
+  cluster.rounds(3);
+  cluster.settings.seat = 2;
+  cluster.start(1);
+  cluster.rounds(2);
+  EXPECT_EQ(cluster.point().time_ms, cluster.now.wall.ms);
+  EXPECT_TRUE(cluster.has_whole_logs());
+}
+
+}  // namespace
+}  // namespace chasqui::backup::ownership_test

@@ -1,0 +1,92 @@
+#include "core/identity/bucket_claim.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/base/check.h"
+
+namespace chasqui::identity {
+namespace {
+
+struct LeaseName {
+  std::uint64_t term = 0;
+  std::uint64_t seat = 0;
+  std::int64_t time_ms = 0;
+  std::uint32_t length_ms = 0;
+
+  [[nodiscard]] std::string text() const { return absl::StrCat(term, "-", seat, "-", time_ms, "-", length_ms); }
+};
+
+std::vector<LeaseName> parse_leases(const std::vector<std::string>& names) {
+  std::vector<LeaseName> leases;
+  for (const std::string& name : names) {
+    const std::vector<std::string> parts = absl::StrSplit(name, '-');
+    LeaseName lease;
+    if (parts.size() == 4 && absl::SimpleAtoi(parts[0], &lease.term) && absl::SimpleAtoi(parts[1], &lease.seat) &&
+        absl::SimpleAtoi(parts[2], &lease.time_ms) && absl::SimpleAtoi(parts[3], &lease.length_ms)) {
+      leases.push_back(lease);
+    }
+  }
+  std::ranges::stable_sort(leases, {}, &LeaseName::time_ms);
+  return leases;
+}
+
+}  // namespace
+
+BucketClaim::Decision BucketClaim::refuse(const std::string& cause, bool can_take_over) const {
+  return {absl::FailedPreconditionError(absl::StrCat(
+      "this node writes and deletes nothing in ", settings_.url, ", because ", cause,
+      ". Set another media.object_store or media.object_store_prefix",
+      can_take_over ? absl::StrCat(", or stop the other one permanently and delete the object ", bucket_claim_name)
+                    : ""))};
+}
+
+BucketClaim::Decision BucketClaim::decide(Now now, const Identity& own, const Found& found, std::uint64_t random) {
+  const Storage storage{found.claim, found.is_empty, record_.owned() == settings_.url};
+  if (const absl::Status status = check_storage(own, storage); !status.ok())
+    return refuse(std::string(status.message()), storage.was_owned || own.predates_claims());
+  const std::uint64_t token = found.claim ? found.claim->token() : 0;
+  if (record_.lost_claim() != 0 && record_.lost_claim() != token) {  // The operator has deleted that claim.
+    record_.clear_lost_claim();
+    watch_ = {};
+  }
+
+  const std::vector<LeaseName> leases = parse_leases(found.leases);
+  const auto own_lease = std::ranges::find(leases, settings_.seat, &LeaseName::seat);
+  if (!term_ && own_lease != leases.end()) term_ = own_lease->term;
+  std::optional<Lease> foreign;
+  std::uint64_t next_term = 0;
+  for (const LeaseName& lease : leases) {
+    next_term = std::max(next_term, lease.term + 1);
+    if (lease.seat != settings_.seat &&
+        (!term_ || std::pair(lease.term, lease.seat) < std::pair(*term_, settings_.seat)))
+      foreign = Lease{lease.time_ms, milliseconds(lease.length_ms)};
+  }
+  const Presence presence = record_.lost_claim() != 0 ? Presence::Duplicate : watch_.observe(now, foreign);
+  if (presence == Presence::Duplicate) {
+    record_.set_lost_claim(token);
+    return refuse("another server with a copy of this data directory uses it", true);
+  }
+  if (presence == Presence::Unknown) {
+    return {absl::UnavailableError(absl::StrCat("this node waits up to a minute before it writes to ", settings_.url,
+                                                ", in case it still runs on another machine or data directory"))};
+  }
+
+  if (!term_) term_ = next_term;
+  const LeaseName renewed{*term_, settings_.seat, now.wall.ms,
+                          static_cast<std::uint32_t>(lease_length(settings_.period).ns / 1'000'000)};
+  Decision decision{absl::OkStatus(), next_claim(own, storage, random), renewed.text(), found.leases};
+  std::erase(decision.removed_leases, decision.lease);
+  if (decision.claim || own_lease == leases.end()) {
+    decision.permit = absl::AbortedError("the object store does not show this node's claim yet");
+  } else {
+    record_.set_owned(settings_.url);
+  }
+  CHASQUI_ASSERT(record_.lost_claim() == 0, "a known copy writes nothing");
+  return decision;
+}
+
+}  // namespace chasqui::identity
