@@ -14,7 +14,8 @@ absl::StatusOr<boost::json::object> ask_admin(const std::string& data_directory,
   return absl::UnavailableError(absl::StrCat("cannot connect to the admin socket ", admin_socket_path(data_directory),
                                              " (", response.status().message(),
                                              "): run this command on a running node, as the server's user or as "
-                                             "root, and pass the node's data directory with --data-dir"));
+                                             "root, and pass the node's data directory with --data-dir. If no node can "
+                                             "run, see `chasqui cluster advise --help`"));
 }
 
 absl::StatusOr<boost::json::object> ask_until_done(const std::string& data_directory, const std::string& line) {

@@ -16,6 +16,7 @@
 #include "cli/admin/cluster_join.h"
 #include "cli/admin/cluster_status.h"
 #include "cli/admin/cluster_verify.h"
+#include "cli/admin/next_step.h"
 #include "cli/commands/commands.h"
 #include "cli/format/json_members.h"
 #include "cli/format/outcome.h"
@@ -155,6 +156,7 @@ void print_status(const json::object& status) {
                 : state == "linked" ? absl::StrCat("up, ", leads).c_str()
                 : flag_at(process, "awaits_repair")
                     ? "has a damaged store: it is rebuilt once the other nodes are verified"
+                : state == "new_store" && number_at(status, "without_majority") > 0 ? "has a new disk"
                 : state == "new_store" ? absl::StrCat("has a new disk: if the old one is permanently lost, run chasqui "
                                                       "cluster replace ",
                                                       number)
@@ -176,10 +178,11 @@ void print_status(const json::object& status) {
   });
   if (is_refused) std::puts("other nodes refuse this one, so run this command on them to see the cluster's state");
   if (!is_refused && !with_map.empty() && 2 * up_with_map <= with_map.size()) {
-    std::printf(
-        "the cluster map on nodes %s has lost its majority. If the missing nodes are permanently lost and every shard "
-        "still has a majority, see chasqui cluster rescue --dry-run\n",
-        absl::StrJoin(with_map, ", ").c_str());
+    std::printf("the cluster map on nodes %s has lost its majority%s\n", absl::StrJoin(with_map, ", ").c_str(),
+                number_at(status, "without_majority") > 0
+                    ? ""
+                    : ". If the missing nodes are permanently lost and every shard still has a majority, see chasqui "
+                      "cluster rescue --dry-run");
   }
   if (const std::uint64_t count = number_at(status, "without_majority"); count > 0 && !is_refused) {
     std::puts(absl::StrCat(count,
@@ -193,6 +196,16 @@ void print_status(const json::object& status) {
   if (const json::object* backup = object_at(status, "backup")) print_recovery_point(*backup);
   std::fflush(stdout);
   print_status_warnings(status);
+  if (const json::object* step = object_at(status, "next_step")) {
+    std::fprintf(stderr, "next step: %s:\n  %s\n", printable(string_at(*step, "message")).c_str(),
+                 printable(string_at(*step, "command")).c_str());
+  }
+}
+
+void add_conclusions(json::object& status, const std::string& data_directory) {
+  status.insert_or_assign("without_majority", shards_without_majority(status));
+  if (const std::optional<NextStep> step = next_step(status, data_directory))
+    status["next_step"] = {{"code", step->code}, {"message", step->message}, {"command", step->command}};
 }
 
 std::string invited(const json::object& answer) {
@@ -300,7 +313,7 @@ absl::StatusOr<json::object> act_on_cluster(const Options& options) {
 }  // namespace
 
 void print_cluster_status(json::object status) {
-  status.insert_or_assign("without_majority", shards_without_majority(status));
+  add_conclusions(status, "");
   print_status(status);
 }
 
@@ -322,7 +335,7 @@ int run_cluster(const Options& as_typed) {
   absl::StatusOr<json::object> answer = act_on_cluster(options);
   if (!answer.ok()) return refuse(answer.status());
   if (options.who == "verify") return await_verification(options, *answer);
-  if (options.who == "status") answer->insert_or_assign("without_majority", shards_without_majority(*answer));
+  if (options.who == "status") add_conclusions(*answer, options.data_directory);
   // The server calls the join token `word`. Adding `token` here makes it available with older servers too.
   if (options.who == "invite") answer->insert_or_assign("token", string_at(*answer, "word"));
   if (options.json) {

@@ -28,7 +28,8 @@ std::optional<int> run_server_tool(int argc, const char* const* argv) {
     }
   }
   using Words = std::vector<std::string>;
-  if (commands != Words{"backup"} && commands != Words{"cluster", "recover"}) return std::nullopt;
+  if (commands != Words{"backup"} && commands != Words{"cluster", "recover"} && commands != Words{"cluster", "advise"})
+    return std::nullopt;
 
   Words words{"chasquid", commands.back()};
   words.insert(words.end(), argv + next, argv + argc);

@@ -1,4 +1,4 @@
-// `chasqui backup` and `chasqui cluster recover` work on stores, so the server program implements them.
+// `chasqui backup`, `cluster recover` and `cluster advise` work on stores, so the server program implements them.
 #pragma once
 
 #include <optional>

@@ -272,7 +272,7 @@ absl::StatusOr<Config> load_file(const std::string& file) {
 
 int main_with(int argc, char** argv) {
   if (const std::string_view first = argc > 1 ? argv[1] : "";
-      first == "backup" || first == "recover" || first == "set-threads") {
+      first == "backup" || first == "recover" || first == "advise" || first == "set-threads") {
     return restore::run_command(argc - 1, argv + 1, load_file);
   }
   Options options;

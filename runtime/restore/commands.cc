@@ -6,7 +6,9 @@
 #include <boost/json.hpp>
 #include <cstdio>
 
+#include "absl/strings/ascii.h"
 #include "net/peer/peer_hello.h"
+#include "runtime/backup/binding.h"
 #include "runtime/process/process.h"
 #include "runtime/restore/job.h"
 
@@ -46,8 +48,8 @@ void add_backup_commands(CLI::App& app, Arguments& args, Run& run) {
     if (function != &run_create) {
       command->add_option("--from", args.location.url, "Backup directory, or https://HOST/BUCKET[/FOLDER]")
           ->type_name("DIR|URL")
-          ->required();
-      command->add_option("--history", args.history, "Which cluster's backups to use, if there are several")
+          ->required(function != &run_restore);
+      command->add_option("--history", args.history, "Which cluster's backups to use, if several are complete")
           ->type_name("NAME");
     }
     add_location(*command, args);
@@ -90,12 +92,13 @@ void add_backup_commands(CLI::App& app, Arguments& args, Run& run) {
   restore
       ->add_option("--data-dir", args.data_dirs,
                    "New, empty data directory. With --config, one for each entry of cluster.peers, in their order; "
-                   "with --parallel, only this node's")
+                   "with --nodes or --parallel, only this node's")
       ->type_name("DIR")
       ->required();
   restore
       ->add_option("--config", args.configs,
-                   "Configuration of any node of the new cluster. Omit it for a standalone server")
+                   "Configuration of this node, or of any node of the new cluster. Without --from, its [backup] table "
+                   "names the backup")
       ->type_name("FILE")
       ->expected(1);
   restore
@@ -113,7 +116,57 @@ void add_backup_commands(CLI::App& app, Arguments& args, Run& run) {
                    "through this shared directory or bucket")
       ->type_name("DIR|URL")
       ->check([](const std::string& location) { return location.empty() ? "the location is empty" : ""; });
+  restore
+      ->add_option("--nodes", args.nodes,
+                   "Restore only this node of a cluster of N, while all others run the same command. They exchange "
+                   "data through the backup's location, unless you pass --parallel")
+      ->type_name("N")
+      ->check(CLI::Range(std::uint64_t{3}, std::uint64_t{processes_max}));
+  const auto tidy = [](const std::string& typed) { return absl::AsciiStrToLower(absl::StripAsciiWhitespace(typed)); };
+  restore
+      ->add_option("--address", args.address,
+                   "Where the other nodes reach this one, in a cluster that uses join tokens instead of cluster.peers")
+      ->type_name("HOST:PORT")
+      ->transform(tidy)
+      ->needs("--nodes");
+  restore->add_option("--zone", args.zone, "Failure zone of this node")
+      ->type_name("NAME")
+      ->transform(tidy)
+      ->needs("--address");
+  restore->add_option("--region", args.region, "Region of this node")
+      ->type_name("NAME")
+      ->transform(tidy)
+      ->needs("--address");
   add_rebuild_options(*restore, args);
+}
+
+void add_advise_options(CLI::App& app, Arguments& args) {
+  app.name("chasqui cluster advise");
+  app.description("Name the recovery command for a node that is not running. It changes nothing.");
+  app.add_option("--data-dir", args.data_dirs, "Data directory of the node (default: /var/lib/chasqui)")
+      ->type_name("DIR")
+      ->expected(1);
+  app.add_option("--config", args.configs, "Configuration of the node")->type_name("FILE")->expected(1);
+  app.add_option("--from", args.location.url, "Backup directory or URL (default: backup.destination)")
+      ->type_name("DIR|URL");
+  app.add_option("--history", args.history, "Which cluster's backups to use, if several are complete")
+      ->type_name("NAME");
+  add_location(app, args);
+}
+
+// Without --from, the configuration names the backup. An option that was passed still overrides its key.
+absl::Status use_configured_backup(Arguments& args) {
+  using backup::Location;
+  if (args.location.url.empty()) {
+    CHASQUI_ASSIGN(config, args.load_config(args.configs.empty() ? "" : args.configs.front()));
+    const Location configured = backup::location_of(config);
+    for (const auto member : {&Location::url, &Location::key_file, &Location::s3_keys, &Location::s3_ca,
+                              &Location::s3_region, &Location::s3_proxy}) {
+      if (args.location.*member == Location().*member) args.location.*member = configured.*member;
+    }
+  }
+  if (args.nodes != 0 && args.parallel.empty()) args.parallel = args.location.url;
+  return absl::OkStatus();
 }
 
 void add_threads_options(CLI::App& app, Arguments& args) {
@@ -162,6 +215,9 @@ int run_command(int argc, const char* const* argv, const LoadConfig& load_config
     add_backup_commands(app, args, run);
   } else if (name == "recover") {
     add_recover_options(app, args);
+  } else if (name == "advise") {
+    run = &run_advise;
+    add_advise_options(app, args);
   } else {
     run = &run_set_threads;
     add_threads_options(app, args);
@@ -171,8 +227,9 @@ int run_command(int argc, const char* const* argv, const LoadConfig& load_config
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : 2;
   }
-  Job job(std::move(args));
   absl::Status status = prepare_process();
+  if (status.ok() && (run == &run_restore || run == &run_advise)) status = use_configured_backup(args);
+  Job job(std::move(args));
   try {
     if (status.ok()) status = run(job);
   } catch (const std::exception& error) {  // from std::filesystem or Boost

@@ -8,6 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "net/clock.h"
+#include "runtime/backup/object_operations.h"
 #include "runtime/base/parallel.h"
 #include "runtime/base/status_macros.h"
 
@@ -35,8 +37,22 @@ absl::StatusOr<std::string> Job::choose_history(const backup::Repository& root) 
                      "restore with --history FOLDER --ignore-damage"));
   if (names.size() == 1 && args.history.empty()) return names.front();
   if (std::ranges::binary_search(names, args.history)) return args.history;
-  return absl::InvalidArgumentError(absl::StrCat("choose the backups of one cluster with --history: ",
-                                                 absl::StrJoin(names, ", "), ". `chasqui backup list` describes them"));
+  // A history that cannot be read may be the right one, and the newest may be that of a rehearsal.
+  std::vector<std::string> usable;
+  std::vector<std::string> described;
+  for (const std::string& name : names) {
+    const absl::StatusOr<backup::Repository> history = root.open_history(name);
+    const absl::StatusOr<backup::Inventory> inventory =
+        history.ok() ? backup::run_survey(*history, {}) : history.status();
+    if (!inventory.ok() || inventory->newest_complete() != nullptr || !inventory->faults.empty())
+      usable.push_back(name);
+    const auto point_ms = inventory.ok() ? backup::recovery_point(*inventory, now().wall).time_ms : std::nullopt;
+    described.push_back(point_ms ? absl::StrCat(name, " (until ", format_time(*point_ms), ")") : name);
+  }
+  if (usable.size() == 1 && args.history.empty()) return usable.front();
+  return absl::InvalidArgumentError(
+      absl::StrCat("choose the backups of one cluster with --history: ", absl::StrJoin(described, ", "),
+                   ". `chasqui backup list` describes them"));
 }
 
 absl::StatusOr<backup::Repository> Job::open_history() {

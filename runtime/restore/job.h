@@ -23,7 +23,11 @@ struct Arguments {
   std::vector<std::string> configs;
   std::uint64_t backup = 0;
   std::string at;
-  std::string parallel;  // the location through which the nodes exchange data
+  std::string parallel;     // the location through which the nodes exchange data
+  std::uint64_t nodes = 0;  // of a parallel restore; 0: those in cluster.peers
+  std::string address;      // these three: of a node that is restored without a list of peers
+  std::string zone;
+  std::string region;
   std::uint64_t keep_days = 0;
   std::uint64_t bytes_per_s = 0;  // 0: unlimited
   std::uint64_t threads = 0;
@@ -45,7 +49,7 @@ class Job {
 
   // It retries the errors of an S3 store for minutes, and warns meanwhile.
   [[nodiscard]] absl::StatusOr<backup::Repository> open_root(backup::Location location);
-  // The history in `root`. If there are several, `args.history` must name one.
+  // The history in `root`. If several have a complete backup, `args.history` must name one.
   [[nodiscard]] absl::StatusOr<std::string> choose_history(const backup::Repository& root) const;
   [[nodiscard]] absl::StatusOr<backup::Repository> open_history();  // in `args.location`
   // `args.backup`, or else the newest complete backup.
@@ -91,6 +95,7 @@ class Job {
 [[nodiscard]] absl::Status run_prune(Job& job);
 [[nodiscard]] absl::Status run_restore(Job& job);
 [[nodiscard]] absl::Status run_recover(Job& job);
+[[nodiscard]] absl::Status run_advise(Job& job);
 [[nodiscard]] absl::Status run_set_threads(Job& job);
 
 }  // namespace chasqui::restore

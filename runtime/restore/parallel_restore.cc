@@ -17,6 +17,7 @@
 #include "runtime/process/store_layout.h"
 #include "runtime/restore/finished_restore.h"
 #include "runtime/restore/restore_steps.h"
+#include "runtime/restore/roster.h"
 
 namespace chasqui::restore {
 namespace {
@@ -149,7 +150,7 @@ class ParallelRestore {
 
   absl::Status perform(const parallel::UploadShards& upload, Result& /*result*/) {
     const State& state = work_->restored->state();
-    if (cells().has_added() && !state.is_elsewhere(ShardId(0)))
+    if (request_.needs_map() && !state.is_elsewhere(ShardId(0)))
       install_map(state, restored_map(request_, HistoryEpoch(upload.agreed.epoch()), nullptr));
     const backup::Repository folder = exchange_.requiring(upload.required);
     return job_.for_each_shard("uploading", state.own_shards(), [&](ShardId shard) {
@@ -189,7 +190,7 @@ class ParallelRestore {
     CHASQUI_TRY(write_memories(request_, restored_map(request_, epoch, &job_)));
     report_reapplied(job_, epoch, counts_in(result));
     for (std::size_t place = 0; place < plan_.nodes.size(); ++place) CHASQUI_TRY(write_store(place, result.run()));
-    return absl::OkStatus();
+    return write_identities(job_, request_, result.identity(), epoch);
   }
 
   Job& job_;
@@ -210,11 +211,16 @@ absl::Status restore_in_parallel(Job& job, const Request& request, bool resumes)
   location.url = job.args.parallel;
   CHASQUI_ASSIGN(root, job.open_root(location));
   const std::string folder = "restore-" + absl::BytesToHexString(request.target.cluster);
-  CHASQUI_TRY(ParallelRestore(job, request, root.folder(folder)).run(resumes));
-  const std::string path = absl::StrCat(location.url, location.url.ends_with('/') ? "" : "/", folder);
+  const std::string parent = location.url.ends_with('/') ? location.url : location.url + "/";
+  const std::string path = parent + folder;
+  const absl::Status status = ParallelRestore(job, request, root.folder(folder)).run(resumes);
+  if (absl::IsFailedPrecondition(status))
+    job.notice(absl::StrCat("to begin again on all nodes, stop their commands and delete only the folder ", path));
+  CHASQUI_TRY(status);
   job.result["exchange"] = path;
   CHASQUI_TRY(parallel::resumable(record_finished_restore(job)));
-  job.print(absl::StrCat("all nodes are restored. When they have started, delete ", path));
+  job.print(absl::StrCat("all nodes are restored. When they have started, delete ", path,
+                         request.target.roster.empty() ? "" : absl::StrCat(" and ", parent, roster_folder)));
   return absl::OkStatus();
 }
 

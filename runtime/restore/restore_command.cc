@@ -3,12 +3,12 @@
 #include <filesystem>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "core/restore/recovery.h"
 #include "net/clock.h"
+#include "runtime/backup/binding.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/config/cluster_plan.h"
 #include "runtime/config/machine.h"
@@ -16,6 +16,7 @@
 #include "runtime/restore/finished_restore.h"
 #include "runtime/restore/restore_directories.h"
 #include "runtime/restore/restore_steps.h"
+#include "runtime/restore/roster.h"
 
 namespace chasqui::restore {
 namespace {
@@ -38,45 +39,62 @@ absl::StatusOr<RestorePoint> restore_point_of(const Arguments& args) {
       "--at ", args.at, " is not a time with a time zone: use 2027-03-01T14:30:00Z or '2027-03-01 15:30 +01:00'"));
 }
 
-// A certificate names its cluster, and the restored cluster has a new name.
+// A certificate names its cluster, and the restored cluster may have a new name.
 std::string note_on_certificates(const Config& config) {
   if (config.peer_certificate.empty()) return "";
   const absl::Status status = load_peer_tls(config).status();
   if (status.ok()) return "";
   const auto add_node = [](std::string* list, const PeerEntry& peer) { absl::StrAppend(list, peer.node); };
-  return absl::StrCat("the nodes need certificates for the new cluster.id before they can start (", status.message(),
+  return absl::StrCat("the nodes need certificates for this cluster.id before they can start (", status.message(),
                       "). Create them with `chasqui cluster init-certs --cluster ", config.cluster_id, " --node ",
                       absl::StrJoin(config.peers, ",", add_node), " --out DIR`");
 }
 
-absl::StatusOr<Target> plan_target(const Arguments& args, ShardCount shards) {
-  CHASQUI_ASSIGN(config, args.load_config(args.configs.empty() ? "" : args.configs.front()));
+absl::Status check_layout(const Arguments& args, const Config& config, ShardCount shards) {
   const bool is_parallel = !args.parallel.empty();
-  if (is_parallel && (config.peers.size() < 2 || args.data_dirs.size() != 1)) {
+  if (!args.address.empty()) CHASQUI_TRY(check_own_place(args, config));
+  if (is_parallel && ((config.peers.size() < 2 && args.address.empty()) || args.data_dirs.size() != 1)) {
     return absl::InvalidArgumentError(
-        "--parallel restores one node of a cluster: pass one --data-dir, and that node's --config with cluster.peers");
+        "--nodes and --parallel restore one node of a cluster: pass one --data-dir, and either that node's --config "
+        "with cluster.peers, or --nodes and its --address");
+  }
+  if (args.nodes != 0 && args.address.empty() && args.nodes != config.peers.size()) {
+    return absl::InvalidArgumentError(absl::StrCat("--nodes is ", args.nodes, ", but cluster.peers lists ",
+                                                   config.peers.size(), " nodes: correct one of them"));
   }
   const std::size_t processes = is_parallel ? 1 : std::max<std::size_t>(config.peers.size(), 1);
   if (args.data_dirs.size() != processes) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("expected ", processes, " --data-dir, but got ", args.data_dirs.size(),
-                     ": pass one for each entry of cluster.peers in --config, or use --parallel"));
+    return absl::InvalidArgumentError(absl::StrCat("expected ", processes, " --data-dir, but got ",
+                                                   args.data_dirs.size(),
+                                                   ": pass one for each entry of cluster.peers in --config, or restore "
+                                                   "each node on its own machine with --nodes or --parallel"));
   }
   if (!args.configs.empty() && config.shards != 0 && config.shards != shards.value) {
     return absl::InvalidArgumentError(
         absl::StrCat("the backup has ", shards.value, " shards: set node.shards = ", shards.value));
   }
+  for (const std::string& directory : args.data_dirs) CHASQUI_TRY(RestoreDirectories::check(directory));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Target> plan_target(Job& job, Config config, const wire::Cells& cells) {
+  const Arguments& args = job.args;
+  const ShardCount shards = cells.first_count();
   Target target;
-  if (!config.cluster_id.empty()) target.certificates_note = note_on_certificates(config);
+  if (!args.address.empty() && !args.is_dry_run) {
+    CHASQUI_ASSIGN(roster, gather_roster(job, cells, config));
+    target.roster = std::move(roster);
+  }
+  if (!config.cluster_id.empty() && args.address.empty()) target.certificates_note = note_on_certificates(config);
   target.is_standalone = config.cluster_id.empty();
-  for (std::size_t i = 0; i < processes; ++i) {
-    if (!config.peers.empty() && !is_parallel) config.node_id = config.peers[i].node;
-    const ClusterPlan plan = plan_cluster(config, nodes_for(config, inspect_machine(args.data_dirs[i]), shards));
+  for (std::size_t i = 0; i < args.data_dirs.size(); ++i) {
+    if (!config.peers.empty() && args.parallel.empty()) config.node_id = config.peers[i].node;
+    ClusterPlan plan = plan_cluster(config, nodes_for(config, inspect_machine(args.data_dirs[i]), shards));
+    if (!target.roster.empty()) plan.zones.clear();  // as on a node that has joined
     target.cluster = plan.cluster.value_or(target.cluster);
     target.members =
         plan.members.empty() ? std::vector<Member>{{plan.nodes.front(), plan.process.value()}} : plan.members;
     const std::string directory = (fs::weakly_canonical(fs::absolute(args.data_dirs[i])) / "").parent_path();
-    CHASQUI_TRY(RestoreDirectories::check(directory));
     if (!target.plans.emplace(directory, plan).second)
       return absl::InvalidArgumentError(absl::StrCat("--data-dir ", directory, " is given twice"));
   }
@@ -84,12 +102,13 @@ absl::StatusOr<Target> plan_target(const Arguments& args, ShardCount shards) {
   return target;
 }
 
-absl::Status check_new_cluster(const Target& target, const std::vector<std::string>& histories) {
-  const auto is_taken = [&](const std::string& name) { return name.ends_with(absl::BytesToHexString(target.cluster)); };
-  if (std::ranges::none_of(histories, is_taken)) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("cluster.id \"", target.cluster_name,
-                                                 "\" belongs to a backed-up cluster: choose a new one, so that the "
-                                                 "copy cannot disturb that cluster or its bucket"));
+// A history that an older version has written names no owner.
+absl::StatusOr<identity::Identity> read_parent(const backup::Repository& history, const std::string& name) {
+  CHASQUI_ASSIGN(found, backup::read_owner(history));
+  identity::Identity parent = found.claim.value_or(identity::Claim()).owner();
+  if (const std::uint64_t epoch = backup::leading_number(name); epoch > 1)
+    parent.set_epoch(static_cast<std::uint32_t>(epoch));
+  return parent;
 }
 
 absl::Status check_exchange(Job& job) {
@@ -130,12 +149,15 @@ absl::Status restore_on_one_machine(Job& job, const Request& request) {
   report_reapplied(job, plan.epoch, begin_new_history(state, plan));
   if (cells.has_added()) install_map(state, map);
   work.latest.reset();
-  return distribute(job, std::move(work.restored), placement, stores);
+  CHASQUI_TRY(distribute(job, std::move(work.restored), placement, stores));
+  return write_identities(job, request, storage::random_store_id(), plan.epoch);
 }
 
 }  // namespace
 
 absl::Status run_restore(Job& job) {
+  if (job.args.location.url.empty())
+    return absl::InvalidArgumentError("--from is required, unless --config has a backup.destination");
   if (report_finished_restore(job)) return absl::OkStatus();
   CHASQUI_ASSIGN(point, restore_point_of(job.args));
   CHASQUI_ASSIGN(root, job.open_root(job.args.location));
@@ -153,17 +175,19 @@ absl::Status run_restore(Job& job) {
   CHASQUI_ASSIGN(history, lacks_marker ? absl::StatusOr<backup::Repository>(root.unmarked_history(name))
                                        : root.open_history(name));
   CHASQUI_ASSIGN(source, Source::open(job, history, point));
-  CHASQUI_ASSIGN(target, plan_target(job.args, source.cells().first_count()));
+  CHASQUI_ASSIGN(parent, read_parent(history, name));
+  CHASQUI_ASSIGN(config, job.args.load_config(job.args.configs.empty() ? "" : job.args.configs.front()));
+  CHASQUI_TRY(check_layout(job.args, config, source.cells().first_count()));
+  if (is_parallel) CHASQUI_TRY(check_exchange(job));
+  CHASQUI_ASSIGN(target, plan_target(job, config, source.cells()));
   std::vector<std::string> paths;
   for (const auto& [directory, plan] : target.plans) paths.push_back(directory);
   RestoreDirectories directories(paths, name, absl::StrCat(point.time_ms, " ", point.backup, " ", target.cluster_name));
   const bool resumes = directories.resumes();
-  if (!resumes || !is_parallel) CHASQUI_TRY(check_new_cluster(target, histories));
   job.result["shards"] = source.cells().shard_count();
   job.result["dry_run"] = job.args.is_dry_run;
   if (!is_parallel || job.args.is_dry_run) job.report_point(source.recovery_point(), "", job.result);
   if (!target.certificates_note.empty()) job.warn(target.certificates_note);
-  if (is_parallel) CHASQUI_TRY(check_exchange(job));
   if (job.args.is_dry_run) {
     if (point.time_ms != INT64_MAX) job.print("the restore would end at " + format_time(point.time_ms));
     CHASQUI_TRY(source.check_known_damage());
@@ -177,7 +201,7 @@ absl::Status run_restore(Job& job) {
   CHASQUI_TRY(directories.begin());
   job.result["resumed"] = resumes;
   if (resumes) job.print("resuming the interrupted restore");
-  const Request request{root, source, point, target, name};
+  const Request request{root, source, point, target, name, parent};
   absl::Status status;
   // An object of the archive holds many shards, so a node of a parallel restore reads only parts of it.
   if (job.args.location.is_s3() && is_parallel) source.read_ahead();
@@ -187,6 +211,9 @@ absl::Status run_restore(Job& job) {
   CHASQUI_TRY(directories.end(status));
   for (const auto& [directory, plan] : target.plans)
     job.print(absl::StrCat("restored node ", plan.process.value(), ": start chasquid on ", directory));
+  if (target.plans.size() > 1)
+    job.notice(
+        "these directories belong together: move one to each node. Nodes from separate restores refuse each other");
   return absl::OkStatus();
 }
 

@@ -22,13 +22,14 @@ constexpr const char* unfinished_restore = "the restore into this data directory
 constexpr absl::string_view history_label = " of history ";
 
 // A mount point is empty even though it has lost+found. So is a directory whose restore was killed while it wrote
-// INCOMPLETE.
+// INCOMPLETE. The node's key is never removed, because the other nodes of a restore may already know it.
 std::vector<fs::path> contents_of(const std::string& directory) {
   std::vector<fs::path> paths;
   if (!fs::exists(directory)) return paths;
   for (const fs::directory_entry& entry : fs::directory_iterator(directory)) {
     const std::string name = entry.path().filename();
-    if (name != "lost+found" && name != absl::StrCat(incomplete_file, ".new")) paths.push_back(entry.path());
+    const bool is_key = name.starts_with("peer.key") || name.starts_with("peer.pem");
+    if (name != "lost+found" && !is_key && name != absl::StrCat(incomplete_file, ".new")) paths.push_back(entry.path());
   }
   return paths;
 }

@@ -1,14 +1,18 @@
 #include "runtime/restore/restore_steps.h"
 
 #include <algorithm>
+#include <boost/json.hpp>
 #include <filesystem>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/meta/wishes.h"
 #include "core/restore/participant.h"
 #include "net/clock.h"
+#include "net/peer/joining.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/cluster/identity_file.h"
 #include "runtime/cluster/peer_memory.h"
 
 namespace chasqui::restore {
@@ -92,9 +96,15 @@ void report_loaded(Job& job, const Request& request, const Summary& agreed) {
 
 state::ClusterMap restored_map(const Request& request, HistoryEpoch epoch, Job* job) {
   const wire::Cells& cells = request.source.cells();
-  if (!cells.has_added()) return {};
+  if (!request.needs_map()) return {};
   state::ClusterMap map =
       meta::next_version({}, request.target.members, request.target.plans.begin()->second.region_names);
+  for (int place = 0; const peer::Join& node : request.target.roster) {
+    state::Process& process = *map.mutable_processes(place++);
+    process.set_address(node.address());
+    process.set_zone_name(node.zone());
+    process.set_key(node.key());
+  }
   if (job != nullptr) {
     place_cells(*job, cells, epoch, map);
   } else {
@@ -103,13 +113,34 @@ state::ClusterMap restored_map(const Request& request, HistoryEpoch epoch, Job* 
   return map;
 }
 
+absl::Status write_identities(Job& job, const Request& request, const std::string& id, HistoryEpoch epoch) {
+  identity::Record record;
+  identity::Identity& restored = *record.mutable_identity() =
+      identity::descend(request.parent, identity::Identity::RESTORED, id, epoch);
+  // A cluster.id that was typed may be that of the original, or of another restore.
+  if (!request.target.is_standalone && request.target.roster.empty()) restored.set_objects(id);
+  for (const auto& [directory, plan] : request.target.plans)
+    CHASQUI_TRY(write_rebuilt_identity(directory, plan.process, record));
+  job.result["identity"] = absl::BytesToHexString(id);
+  return absl::OkStatus();
+}
+
 absl::Status write_memories(const Request& request, const state::ClusterMap& map) {
-  const bool has_map = request.source.cells().has_added();
+  const bool has_map = request.needs_map();
   if (request.target.is_standalone && !has_map) return absl::OkStatus();
   for (const auto& [directory, plan] : request.target.plans) {
     CHASQUI_ASSIGN(memory, PeerMemory::open(directory));
     CHASQUI_TRY(memory.decide(plan.nodes.size(), plan.zones));
     if (has_map) CHASQUI_TRY(memory.keep_map(map.SerializeAsString()));
+    if (request.target.roster.empty()) continue;
+    peer::Welcome member;
+    member.set_process(plan.process.value());
+    member.set_cluster(request.target.cluster);
+    member.set_shards(request.source.cells().first_count().value);
+    member.set_nodes(static_cast<std::uint32_t>(plan.nodes.size()));
+    member.set_address(request.target.roster.at(plan.process.value() - 1).address());
+    member.set_map(map.SerializeAsString());
+    CHASQUI_TRY(write_member(directory, member));
   }
   return absl::OkStatus();
 }

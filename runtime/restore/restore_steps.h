@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "core/identity/identity.h"
+#include "proto/peer.pb.h"
 #include "proto/restore.pb.h"
 #include "runtime/config/cluster_plan.h"
 #include "runtime/restore/source.h"
@@ -19,6 +21,7 @@ struct Target {
   std::vector<Member> members;
   std::string certificates_note;             // what the nodes still need before they can start
   std::map<std::string, ClusterPlan> plans;  // by data directory; in a parallel restore, only this machine's
+  std::vector<peer::Join> roster;            // by number from 1, if the cluster uses join tokens
 };
 
 struct Request {
@@ -27,6 +30,10 @@ struct Request {
   RestorePoint point;
   Target target;
   std::string history;
+  identity::Identity parent;  // of the cluster that has written the history
+
+  // Otherwise the configuration describes the whole cluster.
+  [[nodiscard]] bool needs_map() const { return source.cells().has_added() || !target.roster.empty(); }
 };
 
 // Two temporary stores in a data directory, which are removed with this object.
@@ -56,9 +63,12 @@ class WorkStores {
                                                              const std::vector<exchange::Summary>& loaded);
 void report_loaded(Job& job, const Request& request, const exchange::Summary& agreed);
 
-// The map of the new cluster, which is empty unless it has several cells. With `job`, it warns of missing regions.
+// The map of the new cluster, which is empty unless it needs one. With `job`, it warns of missing regions.
 [[nodiscard]] state::ClusterMap restored_map(const Request& request, HistoryEpoch epoch, Job* job);
-// Writes the file CLUSTER of each data directory.
+// Writes the file IDENTITY of each data directory, whose stores must exist. `id` is the same on all nodes.
+[[nodiscard]] absl::Status write_identities(Job& job, const Request& request, const std::string& id,
+                                            HistoryEpoch epoch);
+// Writes the file CLUSTER of each data directory, and MEMBER if the cluster uses join tokens.
 [[nodiscard]] absl::Status write_memories(const Request& request, const state::ClusterMap& map);
 
 // Fills the only data directory of `request.target`, together with the other nodes.

@@ -1,0 +1,73 @@
+#include "cli/admin/next_step.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "cli/format/json_members.h"
+#include "core/base/number_list.h"
+#include "core/base/shell_word.h"
+
+namespace chasqui::cli {
+
+std::optional<NextStep> next_step(const boost::json::object& status, const std::string& data_directory) {
+  const std::string here = data_directory.empty() ? "" : " --data-dir " + shell_word(data_directory);
+  const auto step = [&here](const char* action, const std::string& arguments, std::string message) {
+    return NextStep{action, std::move(message), absl::StrCat("chasqui cluster ", action, arguments, here)};
+  };
+  // Nodes that refuse this one are running, and may be the ones with the right data.
+  for (const boost::json::object& warning : objects_at(status, "warnings")) {
+    if (string_at(warning, "code") != "refused_by_peer") continue;
+    return NextStep{"status",
+                    absl::StrCat("Change nothing before you have read the warning, and have run this on ",
+                                 number_list("node", numbers_at(warning, "nodes"), 5)),
+                    "chasqui cluster status"};
+  }
+
+  std::vector<std::uint64_t> missing;
+  std::vector<boost::json::object> candidates;
+  std::size_t serving = 0;
+  for (const boost::json::object& process : objects_at(status, "processes")) {
+    if (const std::string state = string_at(process, "state"); state == "here" || state == "linked") {
+      if (string_at(process, "standing") == "serves") ++serving;
+      continue;
+    }
+    missing.push_back(number_at(process, "process"));
+    if (!flag_at(process, "awaits_repair")) candidates.push_back(process);
+  }
+  const std::string start =
+      absl::StrCat("Start ", number_list("node", missing, 5), " with the original data if you can. ");
+  if (number_at(status, "without_majority") > 0) {
+    return step("recover", " --dry-run --config FILE",
+                start + "If that data is permanently lost, stop all nodes, and name each survivor in");
+  }
+  const std::vector<std::uint64_t> with_map = numbers_at(status, "map_at");
+  const auto is_missing = [&missing](std::uint64_t node) { return std::ranges::count(missing, node) > 0; };
+  if (!with_map.empty() && 2 * std::ranges::count_if(with_map, is_missing) >= std::ssize(with_map))
+    return step("rescue", " --dry-run",
+                start + "If that data is permanently lost, run this on the lowest-numbered running node");
+  if (candidates.empty()) return std::nullopt;
+
+  const auto has_new_store = [](const boost::json::object& process) {
+    return string_at(process, "state") == "new_store";
+  };
+  const auto renewed = std::ranges::find_if(candidates, has_new_store);
+  const boost::json::object& process = renewed == candidates.end() ? candidates.front() : *renewed;
+  const std::uint64_t number = number_at(process, "process");
+  const std::string node = absl::StrCat(" ", number);
+  if (has_new_store(process))
+    return step("replace", node,
+                absl::StrCat("Check that the disk of node", node, " is mounted. If its data is permanently lost, run"));
+  const std::string if_lost = absl::StrCat(start, "If node", node, " is permanently lost, ");
+  if (process.contains("holds") && number_at(process, "holds") == 0 && std::ranges::count(with_map, number) == 0)
+    return step("remove", node, if_lost + "run");
+  if (string_at(process, "standing") == "drains")
+    return step("status", "",
+                absl::StrCat("The shards of node", node, " are being copied to other nodes. Wait, and run"));
+  if (serving >= 3) return step("drain", node, if_lost + "copy its shards to the other nodes with");
+  if (string_at(status, "cluster").empty())
+    return step("invite", "", if_lost + "first add a node at a new address with");
+  return step("replace", node, if_lost + "start it with its configuration and an empty data directory, and run");
+}
+
+}  // namespace chasqui::cli

@@ -1,0 +1,21 @@
+// Chooses the one recovery command that fits a cluster's status (docs/operating/recovery.md). It needs only what every
+// released server reports.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <optional>
+#include <string>
+
+namespace chasqui::cli {
+
+struct NextStep {
+  std::string code;     // for scripts
+  std::string message;  // the situation, which ends by introducing the command
+  std::string command;
+};
+
+// `status` is the admin socket's response to `cluster`, with the member `without_majority`. `data_directory` is empty
+// if the status comes from another machine. Returns nullopt if no node is missing.
+[[nodiscard]] std::optional<NextStep> next_step(const boost::json::object& status, const std::string& data_directory);
+
+}  // namespace chasqui::cli
