@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/operating/backup.md, with paths in a temporary directory."""
+"""Runs the commands of backup.md and recovery.md in docs/operating, with paths in a temporary directory."""
 
 import os
 import re
@@ -15,7 +15,8 @@ from pyharness.waiting import wait_for
 
 
 def follow(site, heading, time="", s3=""):
-    section = (REPOSITORY / "docs/operating/backup.md").read_text().split(f"## {heading}\n")[1].split("\n#")[0]
+    pages = "".join((REPOSITORY / "docs/operating" / name).read_text() for name in ("backup.md", "recovery.md"))
+    section = pages.split(f"## {heading}\n")[1].split("\n#")[0]
     values = {"/var/lib/chasqui": site.data(1), "/var/backups/chasqui": site.root / "backups", "/var/tmp/node": "data", "/var/tmp/": "",
               "/etc/chasqui/chasquid.toml": site.write_config(1), "/etc/chasqui/": "", "https://s3.example.org": s3,
               "-o chasqui": "", "2027-03-01T14:30:00Z": time}
@@ -101,7 +102,7 @@ def cluster_runbook(site):
     site.extra_config = 'certificate = "certs/node-{node}.pem"\nkey = "certs/node-{node}.key"\nca = "certs/ca.pem"\n'
     plan = site.backup("restore", "--config", site.write_config(1), "--data-dir", *map(site.data, site.nodes), "--dry-run")
     assert "init-certs --cluster home2 --node 1,2,3" in plan["warnings"][0]
-    follow(site, "Restore a cluster")
+    follow(site, "Restore a cluster on one machine")
     site.start_all()
     site.send("ana", "team", "restored")
     assert site.read("beto") == ["first", "restored"]
