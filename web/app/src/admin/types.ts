@@ -165,6 +165,7 @@ export interface components {
       cluster: string;
       feature_level: number;
       held_here: number;
+      identity?: string;
       incomplete: number;
       map_at: number[];
       moving: number;
