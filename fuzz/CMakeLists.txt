@@ -3,6 +3,7 @@
 chasqui_fuzz(client_frame SOURCES client_frame_fuzz.cc DEPS core_wire)
 chasqui_fuzz(peer_frame SOURCES peer_frame_fuzz.cc DEPS core_wire)
 chasqui_fuzz(keys SOURCES keys_fuzz.cc DEPS core_base)
+chasqui_fuzz(identity SOURCES identity_fuzz.cc DEPS core_identity)
 chasqui_fuzz(library_version SOURCES library_version_fuzz.cc ${CMAKE_SOURCE_DIR}/storage/library_version.cc
   DEPS core_base absl::strings)
 if(TARGET core_shard AND TARGET core_testing)
