@@ -35,6 +35,16 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
     missing.push_back(number_at(process, "process"));
     if (!flag_at(process, "awaits_repair")) candidates.push_back(process);
   }
+  // A cluster leaves the first feature level, and gets its identity, once all of its nodes have met.
+  if (!missing.empty() && !status.contains("identity") && status.contains("feature_level") &&
+      number_at(status, "feature_level") <= 1) {
+    return NextStep{
+        "status",
+        absl::StrCat("This node has started empty, and has never met all other nodes. If the cluster is not new, "
+                     "stop this node and check its disk. Start ",
+                     number_list("node", missing, 5), ", and there run"),
+        "chasqui cluster status"};
+  }
   const std::string start =
       absl::StrCat("Start ", number_list("node", missing, 5), " with the original data if you can. ");
   if (number_at(status, "without_majority") > 0) {

@@ -69,23 +69,23 @@ std::string short_name(const Identity& identity) {
 
 Identity descend(const Identity& parent, Identity::Origin origin, std::string id, HistoryEpoch epoch) {
   CHASQUI_ASSERT(origin != Identity::FOUNDED && epoch.value() > 1, "a rebuilt cluster begins a later epoch");
-  const bool continues = origin == Identity::RECOVERED;
+  const bool is_recovery = origin == Identity::RECOVERED;
   Identity child;
   child.set_id(std::move(id));
   child.set_origin(origin);
   child.set_epoch(static_cast<std::uint32_t>(epoch.value()));
-  if (continues) child.set_objects(parent.objects());
-  child.set_predates_claims(continues && parent.predates_claims());
+  if (is_recovery) child.set_objects(parent.objects());
+  child.set_predates_claims(is_recovery && parent.predates_claims());
 
   Identity::Ancestor& first = *child.add_ancestors();
   first.set_id(parent.id());
   first.set_epoch(parent.epoch());
   *first.mutable_stores() = parent.stores();
-  first.set_is_continued(continues);
+  first.set_is_continued(is_recovery);
   for (const Identity::Ancestor& earlier : parent.ancestors()) {
     if (child.ancestors_size() == ancestors_max) break;
     Identity::Ancestor& added = *child.add_ancestors() = earlier;
-    added.set_is_continued(continues && earlier.is_continued());
+    added.set_is_continued(is_recovery && earlier.is_continued());
   }
   return child;
 }
@@ -95,6 +95,15 @@ bool is_same_cluster(const Identity& one, const Identity& other) {
   const bool has_two_ids = !one.id().empty() && !other.id().empty() && one.id() != other.id();
   if (has_two_ids && is_rebuilt(one) && is_rebuilt(other)) return false;
   return !have_different_epochs(one, other) && matches(one, other);
+}
+
+bool continues(const Identity& own, const Identity& earlier) {
+  const Identity::Ancestor* ancestor = find_ancestor(own, earlier);
+  return is_same_cluster(own, earlier) || (ancestor != nullptr && ancestor->is_continued());
+}
+
+bool is_unfounded(const Identity& identity) {
+  return identity.id().empty() && !identity.predates_claims();
 }
 
 absl::Status check_peer(ProcessId self, const Identity& own, ProcessId peer, const Identity& theirs) {
@@ -132,8 +141,7 @@ absl::Status check_storage(const Identity& own, const Storage& storage) {
     return absl::FailedPreconditionError("it has the data of an older cluster with the same cluster.id");
   }
   const Identity& owner = storage.claim->owner();
-  const Identity::Ancestor* ancestor = find_ancestor(own, owner);
-  if (is_same_cluster(own, owner) || (ancestor != nullptr && ancestor->is_continued())) return absl::OkStatus();
+  if (continues(own, owner)) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("it belongs to ",
                    find_ancestor(owner, own) != nullptr ? "the cluster that was recovered from this one"

@@ -30,6 +30,11 @@ inline constexpr int ancestors_max = 8;
 [[nodiscard]] Identity descend(const Identity& parent, Identity::Origin origin, std::string id, HistoryEpoch epoch);
 
 [[nodiscard]] bool is_same_cluster(const Identity& one, const Identity& other);
+// Whether `own` is the cluster `earlier`, or follows from it by recoveries only.
+[[nodiscard]] bool continues(const Identity& own, const Identity& earlier);
+// Whether the process has started empty, and has never been part of a complete cluster. If another member has an ID,
+// such processes have lost their disks, and must not form a majority of their own.
+[[nodiscard]] bool is_unfounded(const Identity& identity);
 
 // Returns FailedPrecondition if the two processes must not connect. Both come to the same result and the same message,
 // which fits into a peer.PeerClosing.

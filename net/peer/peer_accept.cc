@@ -128,6 +128,8 @@ void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
     }
   }
   if (peers_.contains(claimed) && find(claimed) == nullptr && hello.cluster() == config_.self.cluster) {
+    if (const PeerRefusal stranger = owner_.check_former_member(hello); !stranger.cause.empty())
+      return on_hello_refused(link, stranger);
     return on_hello_refused(link, {"removed", removed_sentence(claimed), peers_.at(claimed)->process.lost_epoch});
   }
   PeerChecked checked = check_hello(hello, config_.self, others_);

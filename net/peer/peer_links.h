@@ -79,6 +79,8 @@ class PeerLinksOwner {
   virtual void on_peer_shards(ShardCount /*shards*/) {}
   // Whether an authenticated member is of this cluster, and is the only process with its data directory.
   [[nodiscard]] virtual PeerRefusal check_identity(const PeerIdentity& /*peer*/) { return {}; }
+  // Refuses a process that has the number of a removed member, but has never been that member.
+  [[nodiscard]] virtual PeerRefusal check_former_member(const peer::PeerHello& /*hello*/) { return {}; }
   // Both sides have accepted a link, or the peer has reported a change of `generated` on it.
   virtual void on_peer_identity(const PeerIdentity& /*peer*/) {}
   // An authenticated member has proof that another process runs on a copy of this one's data directory.

@@ -71,6 +71,7 @@ void PeerExchange::share_generations() {
   generations_timer_.async_wait([this, alive = std::weak_ptr<int>(alive_)](ErrorCode cancelled) {
     if (cancelled || alive.expired()) return;
     request_repairs();
+    if (has_lost_disk()) links_.check_stores();
     share_generations();
   });
 }
@@ -169,6 +170,7 @@ PeerRefusal PeerExchange::check_identity(const PeerIdentity& peer) {
   if (!theirs) return {"garbage", who + " sent a malformed identity"};
   const absl::Status status = identity::check_peer(plan_.process, identities_.own->get(), peer.process, *theirs);
   if (!status.ok()) return {"identity", std::string(status.message())};
+  if (!theirs->id().empty()) founded_peer_ = peer.process;
   if (!memory_.check(peer).ok()) return {};  // It has other stores, so it is not a copy. check_stores() refuses it.
 
   const identity::Presence presence =
@@ -180,6 +182,19 @@ PeerRefusal PeerExchange::check_identity(const PeerIdentity& peer) {
   }
   return {"duplicate", who + " runs twice, on copies of one data directory: the copy that is not connected must stop",
           0, peer::PeerClosing::DUPLICATE};
+}
+
+PeerRefusal PeerExchange::check_former_member(const peer::PeerHello& hello) {
+  const std::optional<identity::Identity> theirs = identity::parse_from_peer(hello.identity());
+  if (identities_.own == nullptr || !theirs || theirs->id().empty()) return {};
+  const identity::Identity own = identities_.own->get();
+  const absl::Status status = identity::check_peer(plan_.process, own, ProcessId(hello.node()), *theirs);
+  if (status.ok() || identity::continues(own, *theirs)) return {};
+  return {"identity", std::string(status.message())};
+}
+
+bool PeerExchange::has_lost_disk() const {
+  return founded_peer_ && identity::is_unfounded(identities_.own->get());
 }
 
 void PeerExchange::on_peer_identity(const PeerIdentity& peer) {
@@ -201,6 +216,12 @@ bool PeerExchange::has_started_empty(const PeerIdentity& peer) const {
 }
 
 absl::Status PeerExchange::check_stores(const PeerIdentity& peer) {
+  const std::optional<identity::Identity> theirs = identity::parse_from_peer(peer.generated);
+  if (has_lost_disk() && theirs && identity::is_unfounded(*theirs)) {
+    return absl::FailedPreconditionError(absl::StrCat("nodes ", plan_.process.value(), " and ", peer.process.value(),
+                                                      " have both started empty, but node ", founded_peer_.value(),
+                                                      " has this cluster's data: run chasqui cluster status there"));
+  }
   absl::Status known = memory_.check(peer);
   if (known.ok() && has_started_empty(peer)) {
     known = absl::FailedPreconditionError(absl::StrCat(
@@ -238,6 +259,8 @@ void PeerExchange::check_own_generations(ProcessId process, const peer::StoreGen
 }
 
 void PeerExchange::on_declared_lost(ProcessId by, HistoryEpoch epoch) {
+  // A version without identities takes a node that was restored after its recovery for the lost one.
+  if (identities_.own != nullptr && identities_.own->get().epoch() > epoch.value()) return;
   halt(absl::StrCat(
       "node ", by.value(), " reports that the cluster was recovered without this node in history epoch ", epoch.value(),
       ". Never start a server on this data directory again; the machine can join the cluster with an empty one"));

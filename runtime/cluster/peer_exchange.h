@@ -76,6 +76,7 @@ class PeerExchange final : private PeerLinksOwner {
   void share_generations();  // now, and again and again
   void request_repairs();
   [[nodiscard]] bool has_started_empty(const PeerIdentity& peer) const;
+  [[nodiscard]] bool has_lost_disk() const;
   void halt(const std::string& reason);
   void tell(ProcessId process, PeerMail::Word word, std::uint32_t level = levels::first);
 
@@ -90,6 +91,7 @@ class PeerExchange final : private PeerLinksOwner {
     if (on_shards_) on_shards_(shards);
   }
   [[nodiscard]] PeerRefusal check_identity(const PeerIdentity& peer) override;
+  [[nodiscard]] PeerRefusal check_former_member(const peer::PeerHello& hello) override;
   void on_peer_identity(const PeerIdentity& peer) override;
   void on_declared_duplicate(ProcessId by) override;
   [[nodiscard]] absl::Status check_stores(const PeerIdentity& peer) override;
@@ -108,6 +110,7 @@ class PeerExchange final : private PeerLinksOwner {
   PeerMemory& memory_;
   IdentityHooks identities_;
   identity::PeerRuns runs_;
+  ProcessId founded_peer_;  // a member that has shown an ID; 0: none has
   std::function<void(RepairRequested)> on_repair_;
   std::function<void(ShardCount)> on_shards_;
   std::function<void(std::size_t)> wake_;

@@ -5,12 +5,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/shell_word.h"
+#include "core/identity/agreement.h"
 #include "net/admin_client.h"
 #include "net/clock.h"
 #include "net/peer/joining.h"
 #include "runtime/backup/binding.h"
 #include "runtime/backup/object_operations.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/cluster/identity_file.h"
 #include "runtime/process/store_layout.h"
 #include "runtime/restore/job.h"
 #include "storage/suspect.h"
@@ -77,6 +79,15 @@ absl::Status run_advise(Job& job) {
   if (const absl::Status complete = check_not_incomplete(data_dir); !complete.ok())
     return advise(job, "resume", std::string(complete.message()), "");
   CHASQUI_ASSIGN(loss, find_loss(data_dir));
+  const absl::StatusOr<peer::Welcome> member = read_member(data_dir);
+  if (const auto record = read_identity(data_dir);
+      loss.empty() && record.ok() && config.peers.size() > 1 && !member.ok()) {
+    if (const absl::Status own = identity::check_process(record->identity(), ProcessId(config.node_id)); !own.ok())
+      return advise(job, "configure", std::string(own.message()), "");
+    if (identity::is_unfounded(record->identity()))
+      loss = data_dir +
+             " has started empty, and has never been part of a complete cluster: check that the right disk is mounted";
+  }
   if (loss.empty())
     return advise(job, "start",
                   "This node has its data. Start chasquid here and on every other node that has data, then run",
@@ -92,12 +103,16 @@ absl::Status run_advise(Job& job) {
                                option_text("--data-dir", data_dir)));
   }
   const absl::StatusOr<backup::Repository> history = job.open_history();
+  if (absl::IsInvalidArgument(history.status()) && job.args.history.empty()) {
+    return advise(job, "advise", absl::StrCat(survivors, "Otherwise, ", history.status().message(), ". Then run"),
+                  absl::StrCat("chasqui cluster advise --history NAME", option_text("--config", file),
+                               source_options(job.args, config), option_text("--data-dir", data_dir)));
+  }
   if (!history.ok()) job.print(survivors);
   CHASQUI_TRY(history.status());
   CHASQUI_ASSIGN(inventory, backup::run_survey(*history, {}));
   report_last_write(job, inventory);
   const std::size_t nodes = config.peers.size() > 1 ? config.peers.size() : inventory.members.size();
-  const absl::StatusOr<peer::Welcome> member = read_member(data_dir);
   std::string command = absl::StrCat("chasqui backup restore", option_text("--config", file),
                                      source_options(job.args, config), option_text("--data-dir", data_dir));
   if (nodes >= 3) absl::StrAppend(&command, " --nodes ", nodes);

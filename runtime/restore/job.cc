@@ -14,6 +14,19 @@
 #include "runtime/base/status_macros.h"
 
 namespace chasqui::restore {
+namespace {
+
+// The latest history may be that of a rehearsal, or of a node that was started on an empty disk.
+std::string summary_of(const backup::Inventory& inventory) {
+  const std::optional<std::int64_t> point_ms = backup::recovery_point(inventory, now().wall).time_ms;
+  if (!point_ms || inventory.newest_complete() == nullptr) return "";
+  const std::size_t nodes = inventory.members.size();
+  return absl::StrCat(" (from ", format_time(inventory.backups.front().started_ms), " until ", format_time(*point_ms),
+                      ", ", nodes == 0 ? "" : absl::StrCat(nodes, nodes == 1 ? " node, " : " nodes, "),
+                      inventory.newest_complete()->size_bytes, " bytes in its last snapshot)");
+}
+
+}  // namespace
 
 absl::StatusOr<backup::Repository> Job::open_root(backup::Location location) {
   location.patience.retry_budget = std::chrono::minutes(10);
@@ -37,7 +50,7 @@ absl::StatusOr<std::string> Job::choose_history(const backup::Repository& root) 
                      "restore with --history FOLDER --ignore-damage"));
   if (names.size() == 1 && args.history.empty()) return names.front();
   if (std::ranges::binary_search(names, args.history)) return args.history;
-  // A history that cannot be read may be the right one, and the newest may be that of a rehearsal.
+  // A history that cannot be read may be the right one.
   std::vector<std::string> usable;
   std::vector<std::string> described;
   for (const std::string& name : names) {
@@ -46,8 +59,7 @@ absl::StatusOr<std::string> Job::choose_history(const backup::Repository& root) 
         history.ok() ? backup::run_survey(*history, {}) : history.status();
     if (!inventory.ok() || inventory->newest_complete() != nullptr || !inventory->faults.empty())
       usable.push_back(name);
-    const auto point_ms = inventory.ok() ? backup::recovery_point(*inventory, now().wall).time_ms : std::nullopt;
-    described.push_back(point_ms ? absl::StrCat(name, " (until ", format_time(*point_ms), ")") : name);
+    described.push_back(inventory.ok() ? name + summary_of(*inventory) : name);
   }
   if (usable.size() == 1 && args.history.empty()) return usable.front();
   return absl::InvalidArgumentError(

@@ -125,6 +125,12 @@ class Recovery {
       for (const auto& store : survivor.stores) CHASQUI_TRY(add_replicas(*store, survivor.plan.process.value()));
       survivors_.push_back(std::move(survivor));
     }
+    for (const Survivor& survivor : survivors_) {
+      if (identity::is_unfounded(survivor.record.identity()) && !identity_.id().empty() &&
+          !identity::is_same_cluster(survivor.record.identity(), identity_))
+        return absl::FailedPreconditionError(survivor.data_dir +
+                                             " has started empty, and has none of the cluster's data: leave it out");
+    }
     return absl::OkStatus();
   }
 

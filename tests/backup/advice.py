@@ -64,7 +64,9 @@ def advice_for_a_static_cluster(site):
     site.send("ana", "team", "after")
     assert site.read("beto") == ["before", "after"]
     site.wait_for_archive()
-    assert site.backup("verify", code=2)["error"].count("(until ") == 2
+    assert site.backup("verify", code=2)["error"].count(", 3 nodes, ") == 2
+    site.destroy()
+    assert "--history NAME" in advice(site, 1)["command"]
 
 
 @scenario

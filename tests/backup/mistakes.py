@@ -54,6 +54,12 @@ def restore_beside(site, name):
     site.backup("restore", "--config", site.write_config(1), "--data-dir", *(f"{name}-{node}" for node in site.nodes))
 
 
+def use_restored(site, *nodes):
+    for node in nodes:
+        shutil.rmtree(site.data(node))
+        os.rename(f"new-{node}", site.data(node))
+
+
 def replace(site, node):
     site.start(node)
     wait_for("the new disk is noticed", lambda: "has a new disk" in site.cluster(1, "status").stdout)
@@ -102,9 +108,7 @@ def restore_beside_a_survivor(site):
     original = identity(site)
     site.stop(1, 2, how=signal.SIGKILL)
     restore_beside(site, "new")
-    for node in (1, 2):
-        shutil.rmtree(site.data(node))
-        os.rename(f"new-{node}", site.data(node))
+    use_restored(site, 1, 2)
     site.start(1, 2)
     wait_for_warning(site, "was restored without node 3")
     assert identity(site, 3) == original != identity(site, 1)
@@ -119,6 +123,40 @@ def restore_beside_a_survivor(site):
 
 
 @scenario
+def restore_beside_a_recovered_node(site):
+    """The recovered node has declared nodes 1 and 2 lost, but must not halt the restored ones with those numbers."""
+    backed_up_cluster(site)
+    site.stop(*site.nodes)
+    restore_beside(site, "new")
+    site.cluster(3, "recover", "--config", site.write_config(3), "--lost-nodes-are-stopped")
+    use_restored(site, 1, 2)
+    site.start(*site.nodes)
+    wait_for_warning(site, "in different clusters", 1, 2)
+    assert site.read("beto") == ["before"]
+
+
+@scenario
+def two_emptied_nodes(site):
+    site.founders = 3
+    site.start_with_users()
+    identity(site, 3)
+    site.stop(*site.nodes)
+    for node in (1, 2):
+        shutil.rmtree(site.data(node))
+    site.start(1, 2)
+    wait_for("the empty nodes have elected leaders", lambda: site.admin(1, "cluster").get("without_leader") == 0)
+    advised = site.cluster(1, "status").stderr
+    assert "has started empty" in advised and "replace" not in advised
+    site.start(3)
+    wait_for("they stop serving", lambda: all(site.admin(node, "cluster")["without_leader"] == site.shards for node in (1, 2)))
+    assert "cluster recover" in site.cluster(3, "status").stderr
+    site.stop(*site.nodes)
+    assert "has started empty" in site.cluster(1, "advise", "--config", site.write_config(1)).stdout
+    both = ("--config", site.write_config(1), "--data-dir", site.data(1), "--config", site.write_config(3))
+    assert "leave it out" in site.cluster(3, "recover", "--dry-run", *both, code=1).stderr
+
+
+@scenario
 def only_one_node_is_restored(site):
     """The two empty nodes are a majority, and must overwrite neither the restored node nor the backup."""
     backed_up_cluster(site)
@@ -128,9 +166,7 @@ def only_one_node_is_restored(site):
     site.start(*site.nodes)
     wait_for_warning(site, "has started empty, but its cluster was restored", 2, 3)
     site.stop(2, 3)
-    for node in (2, 3):
-        shutil.rmtree(site.data(node))
-        os.rename(f"new-{node}", site.data(node))
+    use_restored(site, 2, 3)
     site.start(2, 3)
     site.wait_until_ready(*site.nodes)
     assert site.read("beto") == ["before"]
@@ -218,6 +254,7 @@ def swapped_directories(site):
     before = identity(site, 3)
     site.stop(1, 2)
     swap()
+    assert "directory of node 2" in site.cluster(1, "advise", "--config", site.write_config(1)).stdout
     for cause in ("this is the data directory of node 2", "the data directory of another node"):
         site.start(1, 2)
         assert [site.servers[node].process.wait(60) for node in (1, 2)] == [1, 1] and cause in site.log(1)
