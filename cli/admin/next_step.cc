@@ -18,10 +18,12 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
   // Nodes that refuse this one are running, and may be the ones with the right data.
   for (const boost::json::object& warning : objects_at(status, "warnings")) {
     if (string_at(warning, "code") != "refused_by_peer") continue;
-    return NextStep{"status",
-                    absl::StrCat("Change nothing before you have read the warning, and have run this on ",
-                                 number_list("node", numbers_at(warning, "nodes"), 5)),
-                    "chasqui cluster status"};
+    return NextStep{
+        "status",
+        absl::StrCat("Look up the warning under \"When a node is refused\" in docs/operating/recovery.md. Before you "
+                     "discard any data, compare what ",
+                     number_list("node", numbers_at(warning, "nodes"), 5), " can see with"),
+        "chasqui cluster status"};
   }
 
   std::vector<std::uint64_t> missing;
@@ -56,6 +58,9 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
   if (!with_map.empty() && 2 * std::ranges::count_if(with_map, is_missing) >= std::ssize(with_map))
     return step("rescue", " --dry-run",
                 start + "If that data is permanently lost, run this on the lowest-numbered running node");
+  const std::vector<boost::json::object> all = objects_at(status, "processes");
+  if (missing.empty() && !all.empty() && all.size() < 3 && !string_at(all.front(), "address").empty())
+    return step("invite", "", "This cluster cannot survive the loss of a node until it has three. Add one with");
   if (candidates.empty()) return std::nullopt;
 
   const auto has_new_store = [](const boost::json::object& process) {

@@ -15,7 +15,7 @@ struct NextStep {
 };
 
 // `status` is the admin socket's response to `cluster`, with the member `without_majority`. `data_directory` is empty
-// if the status comes from another machine. Returns nullopt if no node is missing.
+// if the status comes from another machine. Returns nullopt if nothing needs to be done.
 [[nodiscard]] std::optional<NextStep> next_step(const boost::json::object& status, const std::string& data_directory);
 
 }  // namespace chasqui::cli

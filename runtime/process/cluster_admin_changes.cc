@@ -193,6 +193,15 @@ void ClusterAdmin::replace_node(const api::NodeRequest& request, const Respond<a
   api::NodeReplacement replacement;
   replacement.set_process(process.value());
   if (request.dry_run()) {
+    const std::vector<std::uint64_t> voters = processes_with_map();
+    const auto has_new_store = [this](std::uint64_t voter) {
+      return owner_.exchange()->refused_with(ProcessId(voter)) != nullptr;
+    };
+    if (2 * std::ranges::count_if(voters, has_new_store) >= std::ssize(voters)) {
+      return respond(
+          absl::FailedPreconditionError("too many nodes have new disks, so no majority can admit one: follow the next "
+                                        "step of `chasqui cluster status`"));
+    }
     replacement.set_would_replace(refused.stores.size());
     return respond(replacement);
   }

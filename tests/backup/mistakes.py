@@ -132,6 +132,7 @@ def restore_beside_a_recovered_node(site):
     use_restored(site, 1, 2)
     site.start(*site.nodes)
     wait_for_warning(site, "in different clusters", 1, 2)
+    assert "chasqui cluster invite" in site.cluster(3, "status").stderr
     assert site.read("beto") == ["before"]
 
 
@@ -150,6 +151,7 @@ def two_emptied_nodes(site):
     site.start(3)
     wait_for("they stop serving", lambda: all(site.admin(node, "cluster")["without_leader"] == site.shards for node in (1, 2)))
     assert "cluster recover" in site.cluster(3, "status").stderr
+    wait_for("a dry run admits that", lambda: "no majority" in site.cluster(3, "replace", 1, "--dry-run", code=None).stderr)
     site.stop(*site.nodes)
     assert "has started empty" in site.cluster(1, "advise", "--config", site.write_config(1)).stdout
     both = ("--config", site.write_config(1), "--data-dir", site.data(1), "--config", site.write_config(3))
