@@ -33,7 +33,7 @@ void FileRequests::sign_checksum(CallId call, const std::string& id, const stora
   constexpr std::size_t md5_bytes = 16;
   const std::string md5 = metadata_of(at(call).request.field("upload-metadata"))["md5"];
   if (md5.size() != md5_bytes) return refuse(call, 400, "md5 in Upload-Metadata must be 16 bytes in base64");
-  if (!files_.direct || !files_.direct->gives_upload_urls() || !files_.direct->needs_md5() || !granted.allows_direct)
+  if (!files_.direct || !files_.direct->gives_urls() || !files_.direct->needs_md5() || !granted.allows_direct)
     return refuse(call, 409, "this server gives no URL for a checksum: upload the file with PATCH");
   const ShardId shard = shard_of(about.conversation, cluster_.shards);
   on_disk(

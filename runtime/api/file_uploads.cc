@@ -93,13 +93,14 @@ void FileRequests::create(CallId call) {
     return refuse(call, 400, "Upload-Length must be the size of the file in bytes, at least 1");
   }
   const storage::UploadAbout about{at(call).proof.user, *conversation, size_bytes};
-  const bool wants_url = metadata.contains("direct") && files_.direct && files_.direct->gives_upload_urls();
+  const bool wants_url = metadata.contains("direct") && files_.direct && files_.direct->gives_urls();
   ask(call, UploadCall{*conversation, size_bytes}, [this, call, about, wants_url](const FileAnswer& granted) {
     if (granted.code != 0) return refuse(call, granted);
     on_disk(
         call,
-        [this, about, gives_url = wants_url && granted.allows_direct]() -> absl::StatusOr<HttpResponse> {
+        [this, about, is_direct = wants_url && granted.allows_direct]() -> absl::StatusOr<HttpResponse> {
           CHASQUI_ASSIGN(id, files_.uploads->begin(about, cluster_.node));
+          const bool gives_url = is_direct && files_.objects->store().write_permit().ok();
           boost::json::object body;
           if (gives_url && files_.direct->needs_md5()) {
             body["direct_needs_md5"] = true;

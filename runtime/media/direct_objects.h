@@ -52,7 +52,6 @@ class DirectObjects {
 
   // These read the credentials file, but make no request.
   [[nodiscard]] bool gives_urls() const { return access_.has_value(); }
-  [[nodiscard]] bool gives_upload_urls() const { return gives_urls() && objects_.store().write_permit().ok(); }
   [[nodiscard]] std::string upload_url(ShardId shard, const std::string& upload, std::uint64_t size_bytes,
                                        const std::string& md5 = {});
   [[nodiscard]] std::string download_url(const DirectFile& file);

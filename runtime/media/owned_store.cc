@@ -79,6 +79,7 @@ void OwnedStore::run() {
     std::unique_lock lock(mutex_);
     if (!permit_.ok() || (decision.ok() && !absl::IsAborted(verdict))) permit_ = verdict;
     if (verdict.ok()) renewed_ = began;
+    wake_.notify_all();
     const Duration pause = verdict.ok() || is_refused ? options_.period : std::min(retry, options_.period);
     retry = verdict.ok() || !own ? first_retry : std::min(Duration{2 * retry.ns}, seconds(3));
     if (wake_.wait_for(lock, std::chrono::nanoseconds(pause.ns), [this] { return is_stopping_; })) return;
@@ -86,7 +87,8 @@ void OwnedStore::run() {
 }
 
 absl::Status OwnedStore::write_permit() const {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
+  wake_.wait_until(lock, awaited_until_, [this] { return is_stopping_ || !absl::IsAborted(permit_); });
   return permit_;
 }
 

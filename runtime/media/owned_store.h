@@ -4,6 +4,7 @@
 // except that deletions stop once this process's lease may have expired.
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <memory>
 #include <mutex>
@@ -62,7 +63,9 @@ class OwnedStore final : public ObjectStore {
   identity::BucketClaim claim_;  // only for `thread_`
 
   mutable std::mutex mutex_;
-  std::condition_variable wake_;
+  mutable std::condition_variable wake_;
+  const std::chrono::steady_clock::time_point awaited_until_ =
+      std::chrono::steady_clock::now() + std::chrono::seconds(5);
   absl::Status permit_ = absl::AbortedError("this node has not yet checked that the object store is its cluster's");
   MonoTime renewed_;
   bool is_stopping_ = false;

@@ -102,7 +102,9 @@ export class ObjectStore {
   // Without the cluster's claim and its nodes' leases.
   names() {
     const list = this.ask([`${this.bucket}?list-type=2`]).toString();
-    return [...list.matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, name]) => name).filter((name) => !name.includes('/owner/'));
+    return [...list.matchAll(/<Key>([^<]*)<\/Key>/g)]
+      .map(([, name]) => name)
+      .filter((name) => !name.includes('/owner/'));
   }
   get(name) {
     return this.ask([`${this.bucket}/${name}`]);

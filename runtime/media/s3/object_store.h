@@ -67,7 +67,8 @@ class ObjectStore {
   ObjectStore(const ObjectStore&) = delete;
   ObjectStore& operator=(const ObjectStore&) = delete;
 
-  // Whether this process may write and delete, as last checked. Aborted: the check is pending. It makes no request.
+  // Whether this process may write and delete, as last checked. It waits briefly for the first check, and
+  // returns Aborted if that is still pending.
   [[nodiscard]] virtual absl::Status write_permit() const { return absl::OkStatus(); }
   // In the place of what had that name.
   virtual absl::Status put(const std::string& name, const ObjectBytes& bytes) = 0;
