@@ -24,7 +24,7 @@ using namespace chasqui;
 
 const std::string cluster(16, 'n');
 
-PeerIdentity identity(std::uint64_t process) {
+PeerIdentity own_identity(std::uint64_t process) {
   PeerIdentity self{ProcessId(process), cluster, ShardCount{64}, {}};
   for (std::uint64_t i = 0; i < 2; ++i) self.stores[node_of(self.process, i)] = std::string(16, 's');
   return self;
@@ -68,7 +68,7 @@ void greet(const peer::PeerHello& hello, const PeerIdentity& self) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   fuzz::Input input(data, size);
-  const PeerIdentity self = identity(1);
+  const PeerIdentity self = own_identity(1);
   const std::size_t step = 1U + input.byte();
   std::string stream;
   if (input.byte() % 2 == 1) {
@@ -92,7 +92,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (frame->has_hello()) greet(frame->hello(), self);
   }
   peer::PeerFrame ours;
-  CHASQUI_ASSERT(ours.ParseFromString(hello_frame(identity(2), self.process)), "we write what can be read");
+  CHASQUI_ASSERT(ours.ParseFromString(hello_frame(own_identity(2), self.process)), "we write what can be read");
   CHASQUI_ASSERT(check_hello(ours.hello(), self, others).ok(), "a process of ours passes");
   return 0;
 }

@@ -25,7 +25,7 @@ class VerifierTest : public ::testing::Test {
     lane.start({}, verifier.run());
     for (steps = 0; std::optional<Operation> operation = lane.take_operation(); ++steps)
       lane.resume({}, *(at_step ? at_step(steps) : cluster.destination).perform(*operation));
-    if (const absl::Status status = lane.take_outcome(); !status.ok()) return status;
+    if (absl::Status status = lane.take_outcome(); !status.ok()) return status;
     return verifier.findings();
   }
 

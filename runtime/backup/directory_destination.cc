@@ -92,7 +92,7 @@ class DirectoryDestination final : public Destination {
     const std::string witness = required.empty() && has_seen_histories_ ? histories_folder : required;
     for (int waits = 0;; ++waits, std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
       storage::Fd root(::open(root_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-      const absl::Status status = root ? check(root, witness) : unreachable(errno);
+      absl::Status status = root ? check(root, witness) : unreachable(errno);
       if (status.ok()) return root;
       if (!is_patient_ || witness.empty() || waits == waits_max) return status;
     }
