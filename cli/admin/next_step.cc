@@ -26,10 +26,11 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
         "chasqui cluster status"};
   }
 
+  const std::vector<boost::json::object> all = objects_at(status, "processes");
   std::vector<std::uint64_t> missing;
   std::vector<boost::json::object> candidates;
   std::size_t serving = 0;
-  for (const boost::json::object& process : objects_at(status, "processes")) {
+  for (const boost::json::object& process : all) {
     if (const std::string state = string_at(process, "state"); state == "here" || state == "linked") {
       if (string_at(process, "standing") == "serves") ++serving;
       continue;
@@ -58,7 +59,6 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
   if (!with_map.empty() && 2 * std::ranges::count_if(with_map, is_missing) >= std::ssize(with_map))
     return step("rescue", " --dry-run",
                 start + "If that data is permanently lost, run this on the lowest-numbered running node");
-  const std::vector<boost::json::object> all = objects_at(status, "processes");
   if (missing.empty() && !all.empty() && all.size() < 3 && !string_at(all.front(), "address").empty())
     return step("invite", "", "This cluster cannot survive the loss of a node until it has three. Add one with");
   if (candidates.empty()) return std::nullopt;

@@ -46,19 +46,15 @@ void Receipts::ack(Now now, Shard& shard, const ShardRequest& request, std::uint
   const auto conversation = ConversationId::parse(ack.conversation());
   if (!conversation || !conversation->may_have_member(request.user) || !shard.led()) return;
   const fanout::AckOrigin origin{request.asker.node, request.session, request_id};
-  if (conversation->is_group()) {  // as if nobody looked: a group's receipts are told once a second anyway
-    if (shard.leading->marks.add(*conversation, request.user, Seq(ack.delivered_seq()), Seq(ack.read_seq()),
-                                 HistoryEpoch(ack.history_epoch()), origin, false, now, ack.read_is_private())) {
-      shards_.touch(shard.id);
-    }
-    return;
+  bool is_urgent = false;  // A group's receipts are sent once a second anyway.
+  if (!conversation->is_group()) {
+    // Only the leader of the sender's shard knows whether the sender is online. Other nodes assume so.
+    const UserId other = conversation->other_than(request.user);
+    const Shard* home = shards_.led(router_.of_user(other).shard);
+    is_urgent = home == nullptr || home->leading->registry.online(other);
   }
-  const UserId other = conversation->other_than(request.user);
-  // Whether a sender looks at his ticks is known where his user is led; elsewhere he is taken to.
-  const Shard* home = shards_.led(router_.of_user(other).shard);
-  const bool somebody_looks = home == nullptr || home->leading->registry.online(other);
   if (shard.leading->marks.add(*conversation, request.user, Seq(ack.delivered_seq()), Seq(ack.read_seq()),
-                               HistoryEpoch(ack.history_epoch()), origin, somebody_looks, now, ack.read_is_private())) {
+                               HistoryEpoch(ack.history_epoch()), origin, is_urgent, now, ack.read_is_private())) {
     shards_.touch(shard.id);
   }
 }
