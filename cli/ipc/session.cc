@@ -21,6 +21,7 @@ namespace {
 
 constexpr auto lock_poll = std::chrono::milliseconds(50);
 constexpr auto goodbye_max = std::chrono::seconds(2);
+constexpr auto queued_text_wait_max = std::chrono::seconds(2);
 constexpr auto followers_wait_max = std::chrono::seconds(3);
 constexpr auto patience = std::chrono::milliseconds(1500);
 
@@ -150,17 +151,20 @@ void Session::close_device() {
   io_.stopped() ? device_.reset() : closed_.push_back(std::move(device_));
 }
 
-// Files take longer than a command: each brings those of an earlier one as far as they get while it would wait for an
-// answer.
+// Sends what earlier commands have queued. Uploads get the command's timeout. Text gets less, so that one unavailable
+// conversation delays other commands only briefly.
 void Session::bring_what_was_left() {
   const client::Client& client = device_->client();
-  const std::vector<client::FileWanted> files = client.files_to_bring();
-  if (files.empty() || !client.is_connected()) return;
-  std::fprintf(stderr, "chasqui: finishing the pending upload of %s (press Ctrl-C to leave it for later)\n",
-               printable(files.front().attachment.name(), " ").c_str());
+  if (client.unsent() == 0 || !client.is_connected()) return;
+  std::chrono::seconds wait = queued_text_wait_max;
+  if (const std::vector<client::FileWanted> files = client.files_to_bring(); !files.empty()) {
+    std::fprintf(stderr, "chasqui: finishing the pending upload of %s (press Ctrl-C to leave it for later)\n",
+                 printable(files.front().attachment.name(), " ").c_str());
+    wait = std::chrono::seconds(options_.timeout_s);
+  }
   device_->forget_hearers();
   io_.restart();
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(options_.timeout_s);
+  const auto until = std::chrono::steady_clock::now() + wait;
   while (client.unsent() > 0 && std::chrono::steady_clock::now() < until) io_.run_for(lock_poll);
 }
 

@@ -6,7 +6,6 @@ import shutil
 
 from pyharness.backup_site import backup_site, timestamp
 from pyharness.deployment import PASSWORD
-from pyharness.processes import running
 from pyharness.scenarios import main, manual_scenario, scenario
 from pyharness.waiting import wait_for
 
@@ -53,9 +52,7 @@ def lost_account(site):
     site.cli("beto", "chat", "dora", "--timeout", 1, text="queued\n", code=3)
     site.restore()
     site.cli("another", "register", "dora", *PASSWORD)
-    log = site.root / "beto.log"
-    with running([site.programs / "chasqui", "--home", "beto", "--server", site.url(), "inbox", "--follow"], log):
-        wait_for("Beto learns of the refusal", lambda: "the chat with dora was not sent" in log.read_text(), seconds=20)
+    wait_for("Beto learns of the refusal", lambda: "the chat with dora was not sent" in site.cli("beto", "inbox").stderr, seconds=20)
     site.cli("ana", "chat", "dora", text="to the new account\n")
     assert site.read("another", "ana") == ["to the new account"]
 
