@@ -120,7 +120,7 @@ absl::Status check_peer(ProcessId self, const Identity& own, ProcessId peer, con
                          "data you do not want");
   } else {
     cause = absl::StrCat(both, " were restored separately, so they are in different clusters: empty all data ",
-                         "directories, and restore them together with --parallel");
+                         "directories, and restore them together with --nodes or --parallel");
   }
   return absl::FailedPreconditionError(absl::StrCat(cause, " (docs/operating/recovery.md)"));
 }

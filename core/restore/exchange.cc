@@ -59,14 +59,14 @@ std::string describe_nodes(const std::vector<ProcessId>& nodes) {
 absl::Status other_request(ProcessId node) {
   return absl::FailedPreconditionError(absl::StrCat(
       "node ", node.value(),
-      " has used this --parallel location for another restore. All nodes need the same version, --history, --at, "
+      " has used this exchange folder for another restore. All nodes need the same version, --history, --at, "
       "--backup, --skip-deletions, cluster.peers and cluster.nodes_per_process. If you have changed one of these on "
-      "all nodes, use an empty location"));
+      "all nodes, delete the folder"));
 }
 
 absl::Status lost_entry(ProcessId node) {
   return absl::UnavailableError(
-      absl::StrCat("the --parallel location has lost the entry of node ", node.value(),
+      absl::StrCat("the exchange folder has lost the entry of node ", node.value(),
                    ": if it is a mount point, mount it, and check that no other machine restores with this node.id"));
 }
 
@@ -83,7 +83,7 @@ bool is_temporary(const absl::Status& status) {
 
 absl::Status resumable(const absl::Status& status) {
   if (status.ok()) return status;
-  const char* advice = ". If the --parallel location has lost data, restore all nodes through an empty one";
+  const char* advice = ". If the exchange folder has lost data, delete it, and restore all nodes again";
   return absl::UnavailableError(absl::StrCat(status.message(), absl::IsDataLoss(status) ? advice : ""));
 }
 
@@ -140,8 +140,9 @@ Step Exchange::refuse_repetition() {
   if (!writers_of(names).contains(settings_.self)) co_return absl::OkStatus();
   co_return absl::FailedPreconditionError(
       absl::StrCat("node ", settings_.self.value(),
-                   " has already finished a restore through this --parallel location. To restore all nodes again, "
-                   "use an empty one. If only this node has lost its data directory, start chasquid on an empty "
+                   " has already finished a restore through this exchange folder. To restore all nodes again, "
+                   "delete that folder or use an empty one. If only this node has lost its data directory, start "
+                   "chasquid on an empty "
                    "directory after the other nodes. If it has run before, also run `chasqui cluster replace ",
                    settings_.self.value(), "` on one of them"));
 }
@@ -237,7 +238,7 @@ Step Exchange::wait_in_run(const char* activity, const std::set<ProcessId>& want
 }
 
 Step Exchange::begin_run() {
-  const char* activity = "start this restore with the same --parallel location and cluster.id";
+  const char* activity = "start this restore with the same cluster.id, backup and options";
   for (Wait wait{activity, channel_.now() + first_notice_delay};;) {
     CHASQUI_AWAIT_STEP(poll());
     if (published_) co_return run_ended();

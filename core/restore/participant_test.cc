@@ -1,6 +1,8 @@
 // The protocol of the parallel restore, under many more faults than a simulator run can afford.
 #include <gtest/gtest.h>
 
+#include <numeric>
+
 #include "core/testing/restoring_nodes.h"
 #include "core/testing/town.h"
 
@@ -48,7 +50,10 @@ TEST_F(ParallelRestore, without_faults_each_command_is_run_once) {
 TEST_F(ParallelRestore, interrupted_nodes_finish_with_identical_replicas) {
   constexpr std::uint64_t seeds = 300;
   std::uint64_t reruns = 0;
-  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
+  std::vector<std::uint64_t> all(seeds);
+  std::iota(all.begin(), all.end(), 0);
+  all.push_back(2'052);  // a regression seed
+  for (const std::uint64_t seed : all) {
     const std::size_t count = 2 + seed % 3;
     restoring::RestoringNodes nodes(backup, count, seed, 12);
     ASSERT_EQ(nodes.run(), "") << "seed " << seed;

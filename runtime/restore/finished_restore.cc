@@ -45,7 +45,8 @@ bool report_finished_restore(Job& job) {
   job.result = result.get_object();
   job.result["resumed"] = true;
   job.print(absl::StrCat("this restore has already finished: start chasquid on ", directory,
-                         ". To restore again, use empty data directories and an empty --parallel location"));
+                         ". To restore again, empty all data directories, and delete the folder restore-* through "
+                         "which the nodes exchanged data"));
   return true;
 }
 

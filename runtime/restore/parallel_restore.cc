@@ -214,8 +214,11 @@ absl::Status restore_in_parallel(Job& job, const Request& request, bool resumes)
   const std::string parent = location.url.ends_with('/') ? location.url : location.url + "/";
   const std::string path = parent + folder;
   const absl::Status status = ParallelRestore(job, request, root.folder(folder)).run(resumes);
-  if (absl::IsFailedPrecondition(status))
+  if (absl::IsFailedPrecondition(status)) {
     job.notice(absl::StrCat("to begin again on all nodes, stop their commands and delete only the folder ", path));
+  } else if (!status.ok()) {
+    job.notice("the exchange folder of this restore is " + path);
+  }
   CHASQUI_TRY(status);
   job.result["exchange"] = path;
   CHASQUI_TRY(parallel::resumable(record_finished_restore(job)));
