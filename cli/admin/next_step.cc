@@ -15,8 +15,11 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
   const auto step = [&here](const char* action, const std::string& arguments, std::string message) {
     return NextStep{action, std::move(message), absl::StrCat("chasqui cluster ", action, arguments, here)};
   };
-  // Nodes that refuse this one are running, and may be the ones with the right data.
   for (const boost::json::object& warning : objects_at(status, "warnings")) {
+    if (string_at(warning, "code") == "started_empty")
+      return step("advise", " --config FILE",
+                  "Unless this server is meant to be new, stop it, move its new data away, and run");
+    // Nodes that refuse this one are running, and may be the ones with the right data.
     if (string_at(warning, "code") != "refused_by_peer") continue;
     return NextStep{
         "status",

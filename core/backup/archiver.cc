@@ -128,6 +128,7 @@ void Archiver::finish(Now now, LaneId id, Result result) {
   if (id == LaneId::Snapshots) return;
   report_.stalled_at = MonoTime::never();
   report_.gaps = logs_.gaps();
+  report_.other_backups = guard_.other_backups();
   progress_.is_working = report_.archive_error.ok();
   if (report_.archive_error.ok() && !snapshot_lane_.is_running()) {
     snapshot_lane_.start(now, snapshots_.run());

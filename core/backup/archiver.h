@@ -33,6 +33,7 @@ struct Report {
   MonoTime stalled_at = MonoTime::never();  // if the current round has not ended by then
   std::uint64_t failures = 0;
   std::uint64_t gaps = 0;
+  OtherBackups other_backups = OtherBackups::Unknown;  // until the first round has ended
 
   // Those of `point`, after those of this process.
   [[nodiscard]] std::vector<Holdback> holdbacks(MonoTime now) const;

@@ -14,6 +14,18 @@ format::Binding bind_destination(const std::optional<format::Binding>& stored, c
   return binding;
 }
 
+bool must_await_all_nodes(const identity::Identity& own, OtherBackups found) {
+  return identity::is_unfounded(own) && (found == OtherBackups::Unknown || found == OtherBackups::OfThisName);
+}
+
+void HistoryGuard::note_other_histories(const std::string& own, const std::vector<std::string>& all) {
+  for (const std::string& name : all) {
+    if (name == own) continue;
+    const bool has_this_name = name == history_name(HistoryEpoch(leading_number(name)), settings_.cluster);
+    other_backups_ = std::max(other_backups_, has_this_name ? OtherBackups::OfThisName : OtherBackups::OfAnotherName);
+  }
+}
+
 bool HistoryGuard::must_find(const std::string& history, bool has_epoch, const RoundRequest& request) const {
   if (expected_ == any_history) return !has_epoch;
   if (!expected_.empty()) return expected_ == history;
@@ -31,6 +43,7 @@ Job HistoryGuard::open(Lane& lane, std::string history, Layout wanted, const Rou
 
   if (!has_marker) {
     has_doubt_ = true;
+    if (expected_.empty()) note_other_histories(history, opened.names);
     // If only the marker is lost, the catalog still identifies the history.
     CHASQUI_AWAIT(catalog, lane.list(catalog_folder));
     if (must_find(history, opened.has_epoch, request) && catalog.names.empty() && absl::IsNotFound(opened.status)) {
@@ -42,7 +55,9 @@ Job HistoryGuard::open(Lane& lane, std::string history, Layout wanted, const Rou
     const auto is_head = [](const std::string& name) { return StreamName::of_head(name).has_value(); };
     if (std::ranges::any_of(catalog.names, is_head)) wanted = Layout::Bundles;
   }
-  CHASQUI_AWAIT_JOB(ownership_.check(lane, *request.identity, expected_ == history, !has_marker));
+  absl::Status owned = co_await ownership_.check(lane, *request.identity, expected_ == history, !has_marker);
+  if (absl::IsFailedPrecondition(owned)) other_backups_ = OtherBackups::OfThisName;
+  if (!owned.ok()) co_return owned;
   // Older versions refuse the marker of the new layout, so it is written before any object that they cannot read.
   if (!has_marker || opened.layout < wanted) {
     PutHistoryMarker put{wanted};

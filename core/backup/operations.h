@@ -23,7 +23,8 @@
 
 namespace chasqui::backup {
 
-// Selects the history, and reads its marker: `layout`, NotFound or DataLoss. It also sets `has_epoch`.
+// Selects the history, and reads its marker: `layout`, NotFound or DataLoss. With NotFound, it also sets
+// `has_epoch`, and lists all histories of the destination in `names`.
 struct OpenHistory {
   std::string name;
 };

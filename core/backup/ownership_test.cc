@@ -26,6 +26,27 @@ TEST(Ownership, another_cluster_writes_nothing_even_if_the_claim_is_lost) {
   EXPECT_TRUE(absl::IsFailedPrecondition(test.report(1).archive_error));
 }
 
+TEST(Ownership, empty_nodes_serve_without_the_others_only_if_the_destination_has_no_backup_of_their_name) {
+  TestCluster production(3, 3);
+  production.rounds(3);
+  EXPECT_EQ(production.report(1).other_backups, OtherBackups::None);
+
+  TestCluster emptied(3, 3);
+  emptied.identity.Clear();
+  EXPECT_TRUE(must_await_all_nodes(emptied.identity, emptied.report(1).other_backups));
+  EXPECT_EQ(intrude(production, emptied), 0U);
+  EXPECT_EQ(emptied.report(1).other_backups, OtherBackups::OfThisName);
+  EXPECT_TRUE(must_await_all_nodes(emptied.identity, OtherBackups::OfThisName));
+  EXPECT_FALSE(must_await_all_nodes(production.identity, OtherBackups::OfThisName));
+
+  TestCluster unrelated(1, 1);
+  unrelated.identity.Clear();
+  unrelated.destination.other_histories = {history_name(HistoryEpoch(1), "another name")};
+  unrelated.rounds(2, false);
+  EXPECT_EQ(unrelated.report(1).other_backups, OtherBackups::OfAnotherName);
+  EXPECT_FALSE(must_await_all_nodes(unrelated.identity, OtherBackups::OfAnotherName));
+}
+
 TEST(Ownership, a_new_node_recognizes_its_history_without_the_claim) {
   TestCluster cluster(1, 1);
   cluster.rounds(3);

@@ -24,6 +24,7 @@ class MemoryDestination {
 
   std::optional<backup::Layout> marker;
   std::map<std::string, Object> objects;
+  std::vector<std::string> other_histories;
   std::uint64_t writes = 0;
   std::uint64_t requests = 0;
   std::map<std::string, std::uint64_t> versions;  // how often each path was written
@@ -76,7 +77,10 @@ class MemoryDestination {
     backup::Result result;
     ++requests;
     if (std::holds_alternative<backup::OpenHistory>(operation)) {
-      if (!marker) result.status = absl::NotFoundError("there is no marker");
+      if (!marker) {
+        result.status = absl::NotFoundError("there is no marker");
+        result.names = other_histories;
+      }
       result.layout = marker.value_or(backup::Layout::Segments);
     } else if (const auto* mark = std::get_if<backup::PutHistoryMarker>(&operation)) {
       marker = mark->layout;

@@ -168,6 +168,11 @@ Report ContinuousBackup::report() const {
   return report;
 }
 
+OtherBackups ContinuousBackup::other_backups() const {
+  const std::lock_guard lock(mutex_);
+  return report_.other_backups;
+}
+
 // Without a recovery point, everything is at risk. The uptime stands for that, so a new cluster has time for its first.
 // A node that cannot read the destination gets no such time: its restart must not clear the alert.
 std::int64_t ContinuousBackup::age_ms(const Report& report) const {

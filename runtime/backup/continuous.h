@@ -32,6 +32,7 @@ class ContinuousBackup {
 
   // Whether the destination must already hold this server's history.
   [[nodiscard]] bool expects_history() const { return operations_.expects_history(); }
+  [[nodiscard]] OtherBackups other_backups() const;
   [[nodiscard]] boost::json::object describe() const;  // the recovery point, for `cluster status`
   void add_stats(boost::json::object& stats) const;
 

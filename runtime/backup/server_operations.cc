@@ -97,7 +97,9 @@ Result ServerOperations::open_history(const std::string& name) {
   if (!fault_of(history.status()).is_missing) return {history.status()};
   const absl::Status epoch = root_.get(absl::StrCat("epochs/", leading_number(name))).status();
   if (!epoch.ok() && !absl::IsDataLoss(epoch)) return {epoch};
-  return {absl::NotFoundError(history.status().message()), Layout::Segments, epoch.ok()};
+  absl::StatusOr<std::vector<std::string>> all = root_.histories();
+  if (!all.ok()) return {all.status()};
+  return {absl::NotFoundError(history.status().message()), Layout::Segments, epoch.ok(), *std::move(all)};
 }
 
 absl::Status ServerOperations::remember_history() {

@@ -25,6 +25,11 @@ identity::Identity OwnIdentity::get() const {
   return agreement_.identity();
 }
 
+bool OwnIdentity::has_id() const {
+  const std::lock_guard lock(mutex_);
+  return !agreement_.identity().id().empty();
+}
+
 std::optional<identity::Identity> OwnIdentity::for_storage() const {
   const std::lock_guard lock(mutex_);
   return agreement_.is_admitted() ? std::optional(agreement_.identity()) : std::nullopt;

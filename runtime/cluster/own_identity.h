@@ -20,6 +20,7 @@ class OwnIdentity {
   OwnIdentity(std::string data_dir, const identity::Start& start, identity::BucketRecord bucket);
 
   [[nodiscard]] identity::Identity get() const;
+  [[nodiscard]] bool has_id() const;  // cheaper than get()
   // The identity to show to the backup destination and the object store. nullopt until the cluster has admitted it.
   [[nodiscard]] std::optional<identity::Identity> for_storage() const;
   [[nodiscard]] bool is_gathering(const std::set<ProcessId>& others) const;

@@ -146,6 +146,23 @@ std::optional<boost::json::object> BackupDriver::status() const {
   return continuous_->describe();
 }
 
+void BackupDriver::add_warnings(bool is_new_server, StatusWarnings& warnings) const {
+  if (!place_warning_.empty())
+    warnings.push_back({"backup_in_data_directory", "backup.destination", {}, place_warning_});
+  if (!is_new_server || !continuous_ || continuous_->other_backups() <= backup::OtherBackups::None) return;
+  warnings.push_back({"started_empty",
+                      "backup.destination",
+                      {},
+                      "This node has started empty as a new standalone server, but backup.destination has the backups "
+                      "of an earlier one or of a cluster. If it has lost its data, stop it before anyone registers "
+                      "(docs/operating/recovery.md). If it is meant to be new, a restart clears this warning."});
+}
+
+bool BackupDriver::must_await_all_nodes() const {
+  return continuous_ && !identity_->has_id() &&
+         backup::must_await_all_nodes(identity_->get(), continuous_->other_backups());
+}
+
 void BackupDriver::add_stats(boost::json::object& stats) const {
   if (continuous_) continuous_->add_stats(stats);
 }

@@ -16,6 +16,7 @@
 #include "runtime/backup/continuous.h"
 #include "runtime/base/worker.h"
 #include "runtime/cluster/own_identity.h"
+#include "runtime/cluster/status_warnings.h"
 #include "runtime/config/config.h"
 #include "runtime/media/file_store.h"
 #include "runtime/process/local_nodes.h"
@@ -43,7 +44,9 @@ class BackupDriver {
 
   // The recovery point and its problems, or nullopt without backup.destination.
   [[nodiscard]] std::optional<boost::json::object> status() const;
-  [[nodiscard]] const std::string& place_warning() const { return place_warning_; }  // see binding.h
+  // `is_new_server`: it is standalone, and this run has created its stores.
+  void add_warnings(bool is_new_server, StatusWarnings& warnings) const;
+  [[nodiscard]] bool must_await_all_nodes() const;  // any thread; see history_guard.h
   void add_stats(boost::json::object& stats) const;
 
   // Calls `done` on the first node's thread. Returns Unavailable while this process has no up-to-date replicas, or if

@@ -68,6 +68,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   // ReactorOwner
   void on_node_ready(std::size_t place) override;
   [[nodiscard]] bool are_all_ready() const override { return ready_ == reactors_.size(); }
+  [[nodiscard]] bool must_await_all_nodes() const override { return backup_.must_await_all_nodes(); }
   [[nodiscard]] bool refuse_older(std::size_t place, const RefuseOlder& refuse) override;
   void keep_cluster_map(std::size_t place, KeepClusterMap keep) override;  // process_cluster.cc
   void on_cluster_operation(const ApiCall& call, const std::function<void(const ApiAnswer&)>& done) override {

@@ -74,8 +74,7 @@ StatusWarnings ProcessNodes::warnings() const {
   add_certificate_warnings(reports, now().wall, all);
   add_bucket_warnings(reports, all);
   add_setting_warnings(reports, plan_.process, all);
-  if (!backup_.place_warning().empty())
-    all.push_back({"backup_in_data_directory", "backup.destination", {}, backup_.place_warning()});
+  backup_.add_warnings(is_first_start_ && plan_.others.empty(), all);
   return all;
 }
 

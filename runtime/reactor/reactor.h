@@ -75,6 +75,8 @@ class ReactorOwner {
   [[nodiscard]] virtual bool check_identity_files() = 0;
   [[nodiscard]] virtual bool are_all_done() const = 0;   // any thread
   [[nodiscard]] virtual bool are_all_ready() const = 0;  // any thread
+  // Whether this process must not serve clients before it has met all other nodes. Any thread.
+  [[nodiscard]] virtual bool must_await_all_nodes() const = 0;
   virtual void on_signal_stop() = 0;
   virtual void on_reload() = 0;
   // Any thread, and so is `done`. See ExternalWork.

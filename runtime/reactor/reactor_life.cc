@@ -21,6 +21,7 @@ namespace {
 
 constexpr auto stop_after = std::chrono::milliseconds(4'000);  // of the 5 s; the rest is for the log and the store
 constexpr auto log_look_interval = std::chrono::seconds(5);
+constexpr const char* cluster_is_forming = "the new cluster is waiting for all of its nodes to start";
 
 }  // namespace
 
@@ -40,7 +41,7 @@ std::vector<std::string> Reactor::why_node_not_ready() {
   if (std::string why = why_elsewhere(); !why.empty()) {
     reasons.push_back(std::move(why));
   } else if (node_.is_forming()) {
-    reasons.emplace_back("the new cluster is waiting for all of its nodes to start");
+    reasons.emplace_back(cluster_is_forming);
   }
   return reasons;
 }
@@ -67,7 +68,8 @@ void Reactor::on_proxy_mismatch(ProxyMismatch mismatch, const Address& peer) {
 }
 
 std::string Reactor::why_elsewhere() {
-  return node_.reaches_majority() ? std::string() : "the node cannot reach a majority of the cluster";
+  if (!node_.reaches_majority()) return "the node cannot reach a majority of the cluster";
+  return owner_.must_await_all_nodes() ? cluster_is_forming : "";
 }
 
 void Reactor::take(const Note& note, Now now) {
@@ -174,7 +176,7 @@ void Reactor::add_watch(boost::json::object& stats) {
 
 boost::json::object Reactor::stats() {
   boost::json::object stats;
-  stats["ready"] = node_.ready() && !node_.is_forming();
+  stats["ready"] = node_.ready() && !node_.is_forming() && !owner_.must_await_all_nodes();
   stats["uptime_ms"] = (mono_now() - started_).ns / 1'000'000;
   stats["sessions"] = server_.sessions();
   stats["shards_led"] = node_.shards_led();

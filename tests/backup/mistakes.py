@@ -159,6 +159,37 @@ def two_emptied_nodes(site):
 
 
 @scenario
+def two_emptied_nodes_with_a_backup(site):
+    """The backup shows that the cluster is not new, even before the survivor returns."""
+    backed_up_cluster(site)
+    site.stop(*site.nodes)
+    for node in (1, 2):
+        shutil.rmtree(site.data(node))
+    site.start(1, 2)
+    wait_for("the empty nodes have elected leaders", lambda: site.admin(1, "cluster").get("without_leader") == 0)
+    wait_for_warning(site, "belongs to another cluster", 1, 2)
+    refused = site.cli("dora", "--timeout", 2, "register", "dora", *PASSWORD, node=1, code=3)
+    assert "waiting for all of its nodes" in refused.stderr
+    assert "logged out" not in site.cli("ana", "--timeout", 2, "inbox", node=2, code=3).stderr
+
+
+@scenario
+def emptied_server(site):
+    """Without cluster.peers, this is also what a node that has joined with a token does after losing its disk."""
+    site.archive_continuously()
+    site.start_with_users()
+    site.wait_for_archive()
+    assert "started empty" not in warnings(site)
+    site.destroy()
+    site.start_all()
+    wait_for_warning(site, "has started empty as a new standalone server")
+    assert "chasqui cluster advise" in site.cluster(1, "status").stderr
+    site.restart(1)
+    site.wait_for_archive()
+    assert "started empty" not in warnings(site)
+
+
+@scenario
 def only_one_node_is_restored(site):
     """The two empty nodes are a majority, and must overwrite neither the restored node nor the backup."""
     backed_up_cluster(site)
