@@ -61,7 +61,7 @@ absl::Status other_request(ProcessId node) {
       "node ", node.value(),
       " has used this exchange folder for another restore. All nodes need the same version, --history, --at, "
       "--backup, --skip-deletions, cluster.peers and cluster.nodes_per_process. If you have changed one of these on "
-      "all nodes, delete the folder"));
+      "all nodes, begin again"));
 }
 
 absl::Status lost_entry(ProcessId node) {
@@ -83,7 +83,7 @@ bool is_temporary(const absl::Status& status) {
 
 absl::Status resumable(const absl::Status& status) {
   if (status.ok()) return status;
-  const char* advice = ". If the exchange folder has lost data, delete it, and restore all nodes again";
+  const char* advice = ". If the exchange folder has lost data, restore all nodes again through an empty one";
   return absl::UnavailableError(absl::StrCat(status.message(), absl::IsDataLoss(status) ? advice : ""));
 }
 
@@ -141,8 +141,7 @@ Step Exchange::refuse_repetition() {
   co_return absl::FailedPreconditionError(
       absl::StrCat("node ", settings_.self.value(),
                    " has already finished a restore through this exchange folder. To restore all nodes again, "
-                   "delete that folder or use an empty one. If only this node has lost its data directory, start "
-                   "chasquid on an empty "
+                   "use an empty one. If only this node has lost its data directory, start chasquid on an empty "
                    "directory after the other nodes. If it has run before, also run `chasqui cluster replace ",
                    settings_.self.value(), "` on one of them"));
 }
