@@ -254,8 +254,11 @@ int run(Options& options) {
       if (const absl::Status status = backup::check_destination(*config); !status.ok())
         return refuse(2, absl::Status(status.code(), "backup.destination: " + std::string(status.message())));
     }
-    if (const absl::Status status = check_bucket(*config); !status.ok())
-      return refuse(2, absl::Status(status.code(), "media.object_store: " + std::string(status.message())));
+    if (const absl::Status status = check_bucket(*config); !status.ok()) {
+      // Scripts check configurations on machines that cannot reach the bucket, so the exit code ignores it.
+      logging::log(logging::Level::Warn, "media.object_store has failed its test",
+                   {{"reason", std::string(status.message())}});
+    }
     log_expiring_certificates(*config, tls->get(), *peer_tls, member);
     std::cout << "the configuration is good\n";
     return 0;

@@ -43,7 +43,7 @@ const [missing, altered, withoutSums] = [await send(5_000_000), await send(100_0
 test('a working bucket passes every check', async () => {
   assert.doesNotMatch(
     (await checkConfig((text) => `${text}media.direct_url = "${store.bucket}"`)).stderr,
-    /not checked/,
+    /not checked|failed its test/,
   );
   assert(!store.names().some((name) => name.includes('/checks/')));
   assert.match((await doctor()).stdout, /^ok +object_store.*\nok +direct_transfers/m);
@@ -51,24 +51,21 @@ test('a working bucket passes every check', async () => {
   assert.deepEqual([await metric('failing'), await metric('lost')], [0, 0]);
 });
 
-test('--check-config refuses a bucket that is absent, or lacks a permission', async () => {
-  await assert.rejects(
-    checkConfig((text) => text.replace('/chat"', '/absent"')),
-    { code: 2, stderr: /NoSuchBucket/ },
-  );
+test('--check-config warns of a bucket that is absent, or lacks a permission', async () => {
+  assert.match((await checkConfig((text) => text.replace('/chat"', '/absent"'))).stderr, /NoSuchBucket/);
   for (const denied of ['PUT', 'DELETE']) {
     proxy.rule = ({ method }) => (method === denied ? s3Error(403, 'AccessDenied') : undefined);
-    await assert.rejects(checkConfig(), { code: 2, stderr: /AccessDenied.*object_store_keys/ });
+    assert.match((await checkConfig()).stderr, /AccessDenied.*object_store_keys/);
   }
 });
 
-test('--check-config refuses a direct_url that is public, or takes no uploads', async () => {
+test('--check-config warns of a direct_url that is public, or takes no uploads', async () => {
   const check = () => checkConfig((text) => `${text}media.direct_url = "${proxy.url}/chat"`);
   proxy.rule = ({ url, headers }) =>
     headers.authorization ? undefined : (response) => response.end(store.ask([store.address + url]));
-  await assert.rejects(check(), { code: 2, stderr: /serves attachments to anyone/ });
+  assert.match((await check()).stderr, /serves attachments to anyone/);
   proxy.rule = ({ method, headers }) => (method === 'PUT' && !headers.authorization ? 405 : undefined);
-  await assert.rejects(check(), { code: 2, stderr: /does not serve a signed PUT \(HTTP 405\)/ });
+  assert.match((await check()).stderr, /does not serve a signed PUT \(HTTP 405\)/);
 });
 
 test('doctor notices a missing CORS rule', async () => {
