@@ -69,6 +69,14 @@ TEST(Plan, every_kind_of_item_is_drawn_sooner_or_later) {
 #undef CHASQUI_SIM_ITEM
 }
 
+TEST(Plan, a_cluster_of_two_loses_no_replica) {
+  for (std::uint64_t seed = 0; seed < 30; ++seed) {
+    const Plan plan = draw_plan(seed, {.nodes = 2});
+    for (const ItemKind kind : {ItemKind::Wipe, ItemKind::Rot})
+      EXPECT_EQ(std::ranges::count(plan.items, kind, &Item::kind), 0) << seed;
+  }
+}
+
 TEST(Plan, a_single_founder_is_left_time_for_the_others_to_join) {
   const Plan plan = draw_plan(8'002'930, {.seconds = 40, .changing = true});
   ASSERT_EQ(plan.knobs.joiners, plan.nodes - 1);
