@@ -121,6 +121,22 @@ TEST(Archiver, a_lost_bundle_lowers_the_point_until_a_log_has_replaced_it) {
   expect_current(cluster);
 }
 
+TEST(Archiver, no_node_reports_a_point_that_an_older_copy_of_the_destination_lacks) {
+  for (const std::uint64_t nodes : {1U, 3U}) {
+    TestCluster cluster(nodes, 3);
+    cluster.rounds(4);
+    const testing::MemoryDestination older = cluster.destination;
+    cluster.rounds(10);
+    cluster.destination = older;
+    for (int round = 0; round < 12; ++round) {
+      cluster.rounds(1);
+      for (std::uint64_t node = 1; node <= nodes; ++node)
+        EXPECT_LE(cluster.report(node).point.time_ms, cluster.point().time_ms) << node << " in round " << round;
+    }
+    expect_current(cluster);
+  }
+}
+
 TEST(Archiver, whatever_is_lost_the_point_becomes_current_without_an_operator) {
   for (const char* lost :
        {"archive/", "/0/3", ".index", "head-", "head-1", "rows/", "shards/1/0", "catalog/", "1.complete", "/"}) {

@@ -47,6 +47,7 @@ bool BundleSurvey::Walk::is_present(std::uint64_t bundle) const {
 }
 
 Job BundleSurvey::read_heads(Lane& lane, const std::vector<std::string>& catalog) {
+  if (distrusting_rounds_ > 0) --distrusting_rounds_;
   std::set<StreamName> listed;
   for (const std::string& name : catalog) {
     if (const std::optional<StreamName> stream = StreamName::of_head(name)) listed.insert(*stream);
@@ -90,6 +91,12 @@ Job BundleSurvey::update(Lane& lane, Listings& listings, const ArchiveScope& sco
   }
   if (scope.is_exhaustive) CHASQUI_AWAIT_JOB(list_all(lane, listings));
   for (auto stream = streams_.begin(); stream != streams_.end(); ++stream) {
+    const std::optional<format::StreamHead>& head = stream->second.head;
+    for (const auto& [folder, listed] : stream->second.folders) {
+      if (distrusting_rounds_ > 0 && head &&
+          listed.next_bundle < std::min(head->next_bundle(), (folder + 1) * bundles_per_folder))
+        listings.expire(stream->first.folder_path(folder));
+    }
     Walk walk{lane, listings, scope, stream->first, stream->second, {}};
     CHASQUI_AWAIT_JOB(walk_pages(walk));
   }

@@ -24,6 +24,9 @@ class BundleSurvey {
   Job update(Lane& lane, Listings& listings, const ArchiveScope& scope);
   // True if a head was older than when it was last read. Nothing that is cached can be trusted then.
   [[nodiscard]] bool has_regressed() const { return has_regressed_; }
+  // After a loss, the nodes write heads that announce bundles which are gone. The next rounds therefore take none on
+  // trust. Eight of them last longer than an interval, even at the fastest pace.
+  void distrust_heads() { distrusting_rounds_ = 8; }
   void add_to(Inventory& inventory) const;
   void add_cells_to(wire::Cells& cells) const;  // those of the heads
 
@@ -79,6 +82,7 @@ class BundleSurvey {
   void find_obsolete(const Walk& walk, std::uint64_t lowest_page);
 
   std::map<StreamName, Stream> streams_;
+  int distrusting_rounds_ = 0;
   std::string damage_;  // with which the summaries were made
   std::vector<Fault> faults_;
   std::vector<std::string> obsolete_;

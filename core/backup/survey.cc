@@ -9,12 +9,14 @@
 namespace chasqui::backup {
 
 void Survey::forget() {
+  const bool had_objects = !catalog_.empty();
   listings_ = Listings();
   catalog_.clear();
   markers_.clear();
   manifests_.clear();
   segments_ = SegmentSurvey();
   bundles_ = BundleSurvey();
+  if (had_objects) bundles_.distrust_heads();
 }
 
 Job Survey::update(Lane& lane, Layout layout, std::set<ShardId> written_shards) {
