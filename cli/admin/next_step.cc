@@ -17,8 +17,7 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
   };
   for (const boost::json::object& warning : objects_at(status, "warnings")) {
     if (string_at(warning, "code") == "started_empty")
-      return step("advise", " --config FILE",
-                  "Unless this server is meant to be new, stop it, move its new data away, and run");
+      return step("advise", " --config FILE", "Unless this server is meant to be new, stop it, and run");
     // Nodes that refuse this one are running, and may be the ones with the right data.
     if (string_at(warning, "code") != "refused_by_peer") continue;
     return NextStep{

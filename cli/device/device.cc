@@ -41,7 +41,8 @@ absl::Status end_status(const client::Ended& ended) {
         absl::StrCat("this device is logged out (", message,
                      "). Either its login has expired, or the server does not know this device, for example after a "
                      "restore. Run `chasqui login HANDLE` or `chasqui login --sso`; your messages are kept. If the "
-                     "restore has lost your account, run `chasqui logout --force` and register again with --server"));
+                     "operator confirms that a restore has lost your account, run `chasqui logout --force` and "
+                     "register again with --server"));
   }
   if (ended.reason == client::GoAway::REVOKED) {
     const std::string fact = "this device is logged out";

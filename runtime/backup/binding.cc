@@ -17,6 +17,7 @@ namespace chasqui::backup {
 namespace {
 
 constexpr const char* binding_file = "BACKUP";
+constexpr const char* empty_start_file = "STARTED_EMPTY";
 constexpr std::uint64_t first_format_with_backups = 9;
 
 absl::StatusOr<std::optional<format::Binding>> read_binding(const std::string& data_dir) {
@@ -68,6 +69,19 @@ std::string place_warning(const Location& location, const std::string& data_dir)
   return absl::StrCat("The backup destination ", location.url,
                       " is inside the data directory, so losing or emptying that directory also destroys the backup. "
                       "Use another machine's storage.");
+}
+
+absl::Status record_empty_start(const std::string& data_dir) {
+  return storage::write_file(data_dir, empty_start_file, "Delete this file if this server is meant to be new.\n");
+}
+
+std::string empty_start_warning(const std::string& data_dir) {
+  const std::string path = absl::StrCat(data_dir, "/", empty_start_file);
+  if (std::error_code ignored; !std::filesystem::exists(path, ignored)) return "";
+  return absl::StrCat(
+      "This node has started empty as a new standalone server, although backup.destination had other backups. If it "
+      "has lost its data, it must not run (docs/operating/recovery.md). If it is meant to be new, delete ",
+      path, ".");
 }
 
 absl::StatusOr<identity::Storage> read_owner(const Repository& history) {

@@ -24,6 +24,11 @@ namespace chasqui::backup {
 // Returns a warning if the destination is inside the data directory, and otherwise "".
 [[nodiscard]] std::string place_warning(const Location& location, const std::string& data_dir);
 
+// Records in the file STARTED_EMPTY that a standalone server has begun beside the backups of another.
+[[nodiscard]] absl::Status record_empty_start(const std::string& data_dir);
+// Returns a warning while that file exists, and otherwise "".
+[[nodiscard]] std::string empty_start_warning(const std::string& data_dir);
+
 // Whose `history` is, for core/backup/ownership.h. It does not set `was_owned`.
 [[nodiscard]] absl::StatusOr<identity::Storage> read_owner(const Repository& history);
 

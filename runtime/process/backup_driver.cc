@@ -59,7 +59,8 @@ absl::Status BackupDriver::open(const FileStore& files, const backup::format::Bi
   return absl::OkStatus();
 }
 
-void BackupDriver::start() {
+void BackupDriver::start(bool has_new_stores) {
+  is_new_server_ = has_new_stores && nodes_.plan().others.empty();
   if (continuous_) run_rounds(0);
 }
 
@@ -94,6 +95,7 @@ void BackupDriver::request_round() {
 }
 
 void BackupDriver::run_rounds(std::int64_t check) {
+  record_empty_start_if_due();
   const bool wants_extra_round = continuous_->wants_extra_round();
   if (check == 0 || wants_extra_round) request_round();
   const std::int64_t next = (check + 1) % backup::RoundPace::checks_per_interval;
@@ -133,6 +135,7 @@ void BackupDriver::finish(bool is_alone) {
     }
   }
   continuous_->finish(std::move(request));
+  record_empty_start_if_due();
   continuous_.reset();
 }
 
@@ -146,16 +149,17 @@ std::optional<boost::json::object> BackupDriver::status() const {
   return continuous_->describe();
 }
 
-void BackupDriver::add_warnings(bool is_new_server, StatusWarnings& warnings) const {
+void BackupDriver::add_warnings(StatusWarnings& warnings) const {
   if (!place_warning_.empty())
     warnings.push_back({"backup_in_data_directory", "backup.destination", {}, place_warning_});
-  if (!is_new_server || !continuous_ || continuous_->other_backups() <= backup::OtherBackups::None) return;
-  warnings.push_back({"started_empty",
-                      "backup.destination",
-                      {},
-                      "This node has started empty as a new standalone server, but backup.destination has the backups "
-                      "of an earlier one or of a cluster. If it has lost its data, stop it before anyone registers "
-                      "(docs/operating/recovery.md). If it is meant to be new, a restart clears this warning."});
+  if (!nodes_.plan().others.empty()) return;
+  if (std::string warning = backup::empty_start_warning(config_.data_dir); !warning.empty())
+    warnings.push_back({"started_empty", "backup.destination", {}, std::move(warning)});
+}
+
+void BackupDriver::record_empty_start_if_due() {
+  if (!is_new_server_ || continuous_->other_backups() <= backup::OtherBackups::None) return;
+  is_new_server_ = !backup::record_empty_start(config_.data_dir).ok();
 }
 
 bool BackupDriver::must_await_all_nodes() const {

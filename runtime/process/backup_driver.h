@@ -35,7 +35,7 @@ class BackupDriver {
   // driver.
   [[nodiscard]] absl::Status open(const FileStore& files, const backup::format::Binding& binding,
                                   const OwnIdentity& own, std::string objects_folder);
-  void start();
+  void start(bool has_new_stores);
   void on_archive_wanted(ShardId shard);  // any thread
   // Archives the last entries. Call it once all reactors have stopped. `is_alone`: the cluster has no other process.
   void finish(bool is_alone);
@@ -44,8 +44,7 @@ class BackupDriver {
 
   // The recovery point and its problems, or nullopt without backup.destination.
   [[nodiscard]] std::optional<boost::json::object> status() const;
-  // `is_new_server`: it is standalone, and this run has created its stores.
-  void add_warnings(bool is_new_server, StatusWarnings& warnings) const;
+  void add_warnings(StatusWarnings& warnings) const;
   [[nodiscard]] bool must_await_all_nodes() const;  // any thread; see history_guard.h
   void add_stats(boost::json::object& stats) const;
 
@@ -56,6 +55,7 @@ class BackupDriver {
  private:
   [[nodiscard]] std::set<std::uint64_t> members() const;
   [[nodiscard]] bool is_newcomer() const;
+  void record_empty_start_if_due();
   void request_round();
   void run_rounds(std::int64_t check);  // repeats itself
   [[nodiscard]] api::NodeBackup description(const backup::Server::Replicas& replicas) const;
@@ -67,6 +67,7 @@ class BackupDriver {
   const OwnIdentity* identity_ = nullptr;
   std::string objects_folder_;
   std::string place_warning_;
+  bool is_new_server_ = false;                            // standalone, and not yet recorded as having started empty
   std::unique_ptr<backup::ContinuousBackup> continuous_;  // null without backup.destination
   std::set<ShardId> archive_wanted_;                      // for the next round
   std::unique_ptr<Worker> checkpoints_;                   // null until the first checkpoint

@@ -133,7 +133,7 @@ void ProcessNodes::run() {
     measure_cells();
     publish_address();
     gather_identity();
-    backup_.start();
+    backup_.start(is_first_start_);
   });
 
   reactors_[0]->run();

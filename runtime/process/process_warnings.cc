@@ -74,7 +74,7 @@ StatusWarnings ProcessNodes::warnings() const {
   add_certificate_warnings(reports, now().wall, all);
   add_bucket_warnings(reports, all);
   add_setting_warnings(reports, plan_.process, all);
-  backup_.add_warnings(is_first_start_ && plan_.others.empty(), all);
+  backup_.add_warnings(all);
   return all;
 }
 

@@ -88,6 +88,7 @@ absl::Status run_advise(Job& job) {
       loss = data_dir +
              " has started empty, and has never been part of a complete cluster: check that the right disk is mounted";
   }
+  if (loss.empty() && !member.ok()) loss = backup::empty_start_warning(data_dir);
   if (loss.empty())
     return advise(job, "start",
                   "This node has its data. Start chasquid here and on every other node that has data, then run",

@@ -86,7 +86,12 @@ class Recovery {
     CHASQUI_TRY(open_backup());
     CHASQUI_TRY(choose_sources());
     job_.result["dry_run"] = job_.args.is_dry_run;
-    if (job_.args.is_dry_run) return absl::OkStatus();
+    if (job_.args.is_dry_run) {
+      job_.notice(
+          "to recover, make sure that the lost nodes cannot restart, and replace --dry-run with "
+          "--lost-nodes-are-stopped");
+      return absl::OkStatus();
+    }
     if (!job_.args.are_lost_nodes_stopped) {
       return absl::FailedPreconditionError(
           "nothing was changed. Make sure that the lost nodes are stopped and cannot restart, then pass "
@@ -130,6 +135,11 @@ class Recovery {
           !identity::is_same_cluster(survivor.record.identity(), identity_))
         return absl::FailedPreconditionError(survivor.data_dir +
                                              " has started empty, and has none of the cluster's data: leave it out");
+    }
+    if (survivors_.front().config.peers.size() > 1 && identity::is_unfounded(identity_)) {
+      job_.warn(survivors_.back().data_dir +
+                " has started empty, and has never met all other nodes. Unless the cluster is new, this recovers none "
+                "of its accounts and messages: use a node that has its data, or restore the backup");
     }
     return absl::OkStatus();
   }

@@ -154,6 +154,7 @@ def two_emptied_nodes(site):
     wait_for("a dry run admits that", lambda: "no majority" in site.cluster(3, "replace", 1, "--dry-run", code=None).stderr)
     site.stop(*site.nodes)
     assert "has started empty" in site.cluster(1, "advise", "--config", site.write_config(1)).stdout
+    assert "recovers none" in site.cluster(1, "recover", "--config", site.write_config(1), "--dry-run").stderr
     both = ("--config", site.write_config(1), "--data-dir", site.data(1), "--config", site.write_config(3))
     assert "leave it out" in site.cluster(3, "recover", "--dry-run", *both, code=1).stderr
 
@@ -184,8 +185,11 @@ def emptied_server(site):
     site.start_all()
     wait_for_warning(site, "has started empty as a new standalone server")
     assert "chasqui cluster advise" in site.cluster(1, "status").stderr
-    site.restart(1)
-    site.wait_for_archive()
+    site.stop(1)
+    assert "has started empty" in site.cluster(1, "advise", "--config", site.write_config(1)).stdout
+    site.start_all()
+    assert "started empty" in warnings(site)
+    (site.data(1) / "STARTED_EMPTY").unlink()
     assert "started empty" not in warnings(site)
 
 
