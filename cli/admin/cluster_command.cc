@@ -176,7 +176,8 @@ void print_status(const json::object& status) {
   const bool is_refused = std::ranges::any_of(objects_at(status, "warnings"), [](const json::object& warning) {
     return string_at(warning, "code") == "refused_by_peer";
   });
-  if (is_refused) std::puts("other nodes refuse this one, so run this command on them to see the cluster's state");
+  if (is_refused && number_at(status, "without_leader") > 0)
+    std::puts("other nodes refuse this one, so run this command on them to see the cluster's state");
   if (!is_refused && !with_map.empty() && 2 * up_with_map <= with_map.size()) {
     std::printf("the cluster map on nodes %s has lost its majority%s\n", absl::StrJoin(with_map, ", ").c_str(),
                 number_at(status, "without_majority") > 0

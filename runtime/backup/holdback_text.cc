@@ -25,7 +25,7 @@ std::string sentence(const std::vector<Holdback>& same) {
   const std::string shards = number_list("shard", numbers, named_max);
   const char* replaced =
       ". A running cluster replaces what is lost, at the latest after `chasqui backup verify`. Otherwise put the file "
-      "back, or restore to the recovery point with --at";
+      "back, restore to the recovery point with --at if there is one, or restore the rest with --ignore-damage";
   switch (first.reason) {
     case Reason::NoSnapshot:
       return absl::StrCat(

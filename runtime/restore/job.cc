@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/backup/ownership.h"
 #include "net/clock.h"
 #include "runtime/backup/object_operations.h"
 #include "runtime/base/parallel.h"
@@ -16,14 +17,19 @@
 namespace chasqui::restore {
 namespace {
 
+identity::Identity owner_of(const backup::Repository& root, const std::string& history) {
+  const absl::StatusOr<std::string> claim = root.unchecked_history(history).get(backup::claim_path);
+  return identity::parse_claim(claim.value_or("")).value_or(identity::Claim()).owner();
+}
+
 // The latest history may be that of a rehearsal, or of a node that was started on an empty disk.
-std::string summary_of(const backup::Inventory& inventory) {
+std::string summary_of(const std::string& name, const backup::Inventory& inventory) {
   const std::optional<std::int64_t> point_ms = backup::recovery_point(inventory, now().wall).time_ms;
   if (!point_ms || inventory.newest_complete() == nullptr) return "";
   const std::size_t nodes = inventory.members.size();
   return absl::StrCat(" (from ", format_time(inventory.backups.front().started_ms), " until ", format_time(*point_ms),
                       ", ", nodes == 0 ? "" : absl::StrCat(nodes, nodes == 1 ? " node, " : " nodes, "),
-                      inventory.newest_complete()->size_bytes, " bytes in its last snapshot)");
+                      backup::leading_number(name) > 1 ? "began with a restore or a recovery)" : "began empty)");
 }
 
 }  // namespace
@@ -59,12 +65,23 @@ absl::StatusOr<std::string> Job::choose_history(const backup::Repository& root) 
         history.ok() ? backup::run_survey(*history, {}) : history.status();
     if (!inventory.ok() || inventory->newest_complete() != nullptr || !inventory->faults.empty())
       usable.push_back(name);
-    described.push_back(inventory.ok() ? name + summary_of(*inventory) : name);
+    described.push_back(inventory.ok() ? name + summary_of(name, *inventory) : name);
   }
   if (usable.size() == 1 && args.history.empty()) return usable.front();
   return absl::InvalidArgumentError(
       absl::StrCat("choose the backups of one cluster with --history: ", absl::StrJoin(described, ", "),
                    ". `chasqui backup list` describes them"));
+}
+
+void Job::warn_of_successors(const backup::Repository& root, const std::string& history) {
+  const identity::Identity own = owner_of(root, history);
+  if (own.id().empty()) return;
+  for (const std::string& other : root.histories().value_or(std::vector<std::string>())) {
+    const identity::Identity owner = owner_of(root, other);
+    if (std::ranges::count(owner.ancestors(), own.id(), &identity::Identity::Ancestor::id) == 0) continue;
+    warn(absl::StrCat("the history ", other, " continues this one, and can have newer messages. Unless that was a ",
+                      "rehearsal, restore with --history ", other));
+  }
 }
 
 absl::StatusOr<backup::Repository> Job::open_history() {

@@ -184,6 +184,7 @@ absl::Status run_restore(Job& job) {
   for (const auto& [directory, plan] : target.plans) paths.push_back(directory);
   RestoreDirectories directories(paths, name, absl::StrCat(point.time_ms, " ", point.backup, " ", target.cluster_name));
   const bool resumes = directories.resumes();
+  if (!resumes) job.warn_of_successors(root, name);
   job.result["shards"] = source.cells().shard_count();
   job.result["dry_run"] = job.args.is_dry_run;
   if (!is_parallel || job.args.is_dry_run) job.report_point(source.recovery_point(), "", job.result);

@@ -141,7 +141,8 @@ absl::StatusOr<std::vector<peer::Join>> gather_roster(Job& job, const wire::Cell
     }
     announce(absl::StrCat("waiting for ", addresses_of(silent),
                           " to confirm the list of nodes. If that lasts, run the ",
-                          "command again there, with the same --nodes"));
+                          "command again there, with the same --nodes. If it has already finished there, start those "
+                          "nodes, and follow `chasqui cluster status`"));
   }
 }
 

@@ -67,6 +67,9 @@ def advice_for_a_static_cluster(site):
     assert site.backup("verify", code=2)["error"].count(", 3 nodes, ") == 2
     site.destroy()
     assert "--history NAME" in advice(site, 1)["command"]
+    first, second = sorted(os.listdir("backups/histories"))
+    planned = {name: str(site.backup("restore", "--history", name, "--data-dir", "plan", "--dry-run")) for name in (first, second)}
+    assert f"{second} continues this one" in planned[first] and "continues" not in planned[second]
 
 
 @scenario
