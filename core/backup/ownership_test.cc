@@ -41,6 +41,7 @@ TEST(Ownership, empty_nodes_serve_without_the_others_only_if_the_destination_has
 
   TestCluster unrelated(1, 1);
   unrelated.identity.Clear();
+  unrelated.identity.add_stores()->set_id(std::string(identity::id_bytes, 's'));
   unrelated.destination.other_histories = {history_name(HistoryEpoch(1), "another name")};
   unrelated.rounds(2, false);
   EXPECT_EQ(unrelated.report(1).other_backups, OtherBackups::OfAnotherName);
