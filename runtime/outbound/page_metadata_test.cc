@@ -129,16 +129,27 @@ TEST(PageMetadata, a_page_that_is_cut_inside_a_tag_gives_no_part_of_that_tag) {
   EXPECT_EQ(read_page(tag).description, "Text");
 }
 
-TEST(PageMetadata, hostile_pages_take_bounded_cpu_time) {
+// Returns the CPU time for each kind of page. At scale 16, the pages have up to 1 MB.
+std::vector<std::clock_t> hostile_page_costs(std::size_t scale) {
   std::string attributes = "<p";
-  for (int i = 0; i < 140'000; ++i) absl::StrAppend(&attributes, " a", i);
+  for (std::size_t i = 0; i < 8'750 * scale; ++i) absl::StrAppend(&attributes, " a", i);
+  std::vector<std::clock_t> costs;
   for (const std::string& body :
-       {attributes, repeat("<b>", 150'000) + repeat("</i>", 150'000), repeat("<&", 500'000),
-        "<!--" + repeat("->", 500'000), "<script>" + repeat("</scrip", 150'000), meta("a", repeat("&a", 100'000))}) {
+       {attributes, repeat("<b>", 9'375 * scale) + repeat("</i>", 9'375 * scale), repeat("<&", 31'250 * scale),
+        "<!--" + repeat("->", 31'250 * scale), "<script>" + repeat("</scrip", 9'375 * scale),
+        meta("a", repeat("&a", 6'250 * scale))}) {
     const std::clock_t start = std::clock();
     EXPECT_EQ(read_page("<title>Found</title>" + body).title, "Found");
-    EXPECT_LT(std::clock() - start, 2 * CLOCKS_PER_SEC);
+    costs.push_back(std::clock() - start);
   }
+  return costs;
+}
+
+// A linear cost grows 16 times, and a quadratic one 256 times, on a machine of any speed.
+TEST(PageMetadata, hostile_pages_take_bounded_cpu_time) {
+  const std::vector<std::clock_t> small = hostile_page_costs(1);
+  const std::vector<std::clock_t> large = hostile_page_costs(16);
+  for (std::size_t i = 0; i < small.size(); ++i) EXPECT_LT(large[i], (80 * small[i]) + (CLOCKS_PER_SEC / 2)) << i;
 }
 
 }  // namespace chasqui::outbound::page_metadata_test
