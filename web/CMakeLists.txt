@@ -14,7 +14,7 @@ if(wanted AND TARGET core_client)
 
   function(web_test name)
     add_test(NAME web.${name} COMMAND ${ARGN} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-    set_tests_properties(web.${name} PROPERTIES LABELS "release;web" TIMEOUT 600 FIXTURES_REQUIRED web)
+    set_tests_properties(web.${name} PROPERTIES LABELS "release;web" TIMEOUT 600 SKIP_RETURN_CODE 77 FIXTURES_REQUIRED web)
     if(NOT name MATCHES "^(core|core_units)$")
       chasqui_needs(chasquid chasqui FOR web.${name})
     endif()
