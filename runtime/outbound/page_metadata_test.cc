@@ -130,9 +130,9 @@ TEST(PageMetadata, a_page_that_is_cut_inside_a_tag_gives_no_part_of_that_tag) {
 }
 
 // Returns the CPU time for each kind of page. At scale 16, the pages have up to 1 MB.
-std::vector<std::clock_t> hostile_page_costs(std::size_t scale) {
+std::vector<std::clock_t> hostile_page_costs(int scale) {
   std::string attributes = "<p";
-  for (std::size_t i = 0; i < 8'750 * scale; ++i) absl::StrAppend(&attributes, " a", i);
+  for (int i = 0; i < 8'750 * scale; ++i) absl::StrAppend(&attributes, " a", i);
   std::vector<std::clock_t> costs;
   for (const std::string& body :
        {attributes, repeat("<b>", 9'375 * scale) + repeat("</i>", 9'375 * scale), repeat("<&", 31'250 * scale),
