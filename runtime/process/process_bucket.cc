@@ -1,5 +1,8 @@
 // The part of ProcessNodes that connects the BucketMonitor to the backup, the verification and the metrics.
+#include <atomic>
 #include <boost/asio/post.hpp>
+#include <chrono>
+#include <memory>
 #include <utility>
 
 #include "runtime/backup/binding.h"
@@ -54,6 +57,12 @@ void ProcessNodes::stop_bucket_monitor() {
 }
 
 AttachmentCheck ProcessNodes::check_attachments(IoThrottle& throttle) {
+  // The checks read the stores, and the newest rows are still in the core nodes' memory.
+  const auto are_rows_written = std::make_shared<std::atomic<bool>>(false);
+  nodes_.at_each([](Reactor& reactor) { reactor.write_rows(); }, [are_rows_written] { *are_rows_written = true; });
+  while (!*are_rows_written) {
+    if (!throttle.sleep(std::chrono::milliseconds(5))) return {0, false};
+  }
   const BucketMonitor::Report bucket = bucket_monitor_ ? bucket_monitor_->verify(throttle) : BucketMonitor::Report();
   return {file_keeper_->check_all(throttle) + bucket.lost(), bucket.verification().failure().empty()};
 }
