@@ -61,7 +61,8 @@ export class IdentityProvider {
 
   async stop(): Promise<void> {
     if (!this.#server?.listening) return;
-    const closed = once(this.#server.close(), 'close');
+    const closed = once(this.#server, 'close');
+    this.#server.close();
     this.#server.closeAllConnections();
     await closed;
   }

@@ -9,6 +9,12 @@ import { es } from '../src/lang/es.js';
 export const languageCodes = ['en', 'es', 'ar'] as const;
 type Code = (typeof languageCodes)[number];
 
+// Current browsers write Arabic with Latin digits, but the older locale data of Debian 12's Node.js does not.
+Intl.NumberFormat = new Proxy(Intl.NumberFormat, {
+  construct: (Format, [locale, options]: [string?, Intl.NumberFormatOptions?]) =>
+    new Format(locale === 'ar' ? 'ar-u-nu-latn' : locale, options),
+});
+
 export function setTestLanguage(code: Code): void {
   language.value = code;
   texts.value = { en, es, ar }[code];
