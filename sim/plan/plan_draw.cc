@@ -391,9 +391,6 @@ Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   draw_idle_periods(plan, !overrides.points_off);
   draw_archive(plan, !overrides.points_off);
   if (!overrides.points_off) draw_prefetch_faults(plan);
-  if (plan.is_cluster() && plan.nodes == 2) {  // Without one of two replicas, no majority can repair a shard.
-    std::erase_if(plan.items, [](const Item& one) { return one.kind == ItemKind::Wipe || one.kind == ItemKind::Rot; });
-  }
   if (!overrides.seconds) draw_last_words(plan);
   std::stable_sort(plan.items.begin(), plan.items.end(), [](const Item& a, const Item& b) { return a.at < b.at; });
   return plan;

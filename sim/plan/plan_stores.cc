@@ -90,6 +90,7 @@ void keep_to_one_fault(Plan& plan) {
 }  // namespace
 
 void spoil_stores(Plan& plan, bool may_aim) {
+  if (plan.nodes < 3) return;  // Without one of two replicas, no majority can repair a shard.
   rot_one(plan);
   wipe_one(plan);
   lose_a_disk(plan, may_aim);
