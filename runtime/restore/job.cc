@@ -8,7 +8,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/backup/ownership.h"
 #include "net/clock.h"
 #include "runtime/backup/object_operations.h"
 #include "runtime/base/parallel.h"
@@ -16,11 +15,6 @@
 
 namespace chasqui::restore {
 namespace {
-
-identity::Identity owner_of(const backup::Repository& root, const std::string& history) {
-  const absl::StatusOr<std::string> claim = root.unchecked_history(history).get(backup::claim_path);
-  return identity::parse_claim(claim.value_or("")).value_or(identity::Claim()).owner();
-}
 
 // The latest history may be that of a rehearsal, or of a node that was started on an empty disk.
 std::string summary_of(const std::string& name, const backup::Inventory& inventory) {
@@ -71,17 +65,6 @@ absl::StatusOr<std::string> Job::choose_history(const backup::Repository& root) 
   return absl::InvalidArgumentError(
       absl::StrCat("choose the backups of one cluster with --history: ", absl::StrJoin(described, ", "),
                    ". `chasqui backup list` describes them"));
-}
-
-void Job::warn_of_successors(const backup::Repository& root, const std::string& history) {
-  const identity::Identity own = owner_of(root, history);
-  if (own.id().empty()) return;
-  for (const std::string& other : root.histories().value_or(std::vector<std::string>())) {
-    const identity::Identity owner = owner_of(root, other);
-    if (std::ranges::count(owner.ancestors(), own.id(), &identity::Identity::Ancestor::id) == 0) continue;
-    warn(absl::StrCat("the history ", other, " continues this one, and can have newer messages. Unless that was a ",
-                      "rehearsal, restore with --history ", other));
-  }
 }
 
 absl::StatusOr<backup::Repository> Job::open_history() {

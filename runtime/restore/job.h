@@ -51,7 +51,6 @@ class Job {
   [[nodiscard]] absl::StatusOr<backup::Repository> open_root(backup::Location location);
   // The history in `root`. If several have a complete backup, `args.history` must name one.
   [[nodiscard]] absl::StatusOr<std::string> choose_history(const backup::Repository& root) const;
-  void warn_of_successors(const backup::Repository& root, const std::string& history);
   [[nodiscard]] absl::StatusOr<backup::Repository> open_history();  // in `args.location`
   // `args.backup`, or else the newest complete backup.
   [[nodiscard]] absl::StatusOr<backup::Backup> choose_backup(const std::vector<backup::Backup>& backups);

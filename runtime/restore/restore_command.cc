@@ -111,6 +111,17 @@ absl::StatusOr<identity::Identity> read_parent(const backup::Repository& history
   return parent;
 }
 
+void warn_of_successors(Job& job, const backup::Repository& root, const std::vector<std::string>& histories,
+                        const identity::Identity& parent) {
+  if (parent.id().empty()) return;
+  for (const std::string& other : histories) {
+    const identity::Identity owner = read_parent(root.unchecked_history(other), other).value_or(identity::Identity());
+    if (std::ranges::count(owner.ancestors(), parent.id(), &identity::Identity::Ancestor::id) == 0) continue;
+    job.warn(absl::StrCat("the history ", other, " continues this one, and can have newer messages. Unless that was a ",
+                          "rehearsal, restore with --history ", other));
+  }
+}
+
 absl::Status check_exchange(Job& job) {
   backup::Location location = job.args.location;
   location.url = job.args.parallel;
@@ -184,7 +195,7 @@ absl::Status run_restore(Job& job) {
   for (const auto& [directory, plan] : target.plans) paths.push_back(directory);
   RestoreDirectories directories(paths, name, absl::StrCat(point.time_ms, " ", point.backup, " ", target.cluster_name));
   const bool resumes = directories.resumes();
-  if (!resumes) job.warn_of_successors(root, name);
+  if (!resumes) warn_of_successors(job, root, histories, parent);
   job.result["shards"] = source.cells().shard_count();
   job.result["dry_run"] = job.args.is_dry_run;
   if (!is_parallel || job.args.is_dry_run) job.report_point(source.recovery_point(), "", job.result);
