@@ -18,16 +18,15 @@ identity::Record identity_record(const identity::Agreement& agreement, const ide
 }  // namespace
 
 OwnIdentity::OwnIdentity(std::string data_dir, const identity::Start& start, identity::BucketRecord bucket)
-    : data_dir_(std::move(data_dir)), seat_(seat_of(data_dir_)), agreement_(start), bucket_(std::move(bucket)) {}
+    : data_dir_(std::move(data_dir)),
+      seat_(seat_of(data_dir_)),
+      agreement_(start),
+      bucket_(std::move(bucket)),
+      has_id_(!agreement_.identity().id().empty()) {}
 
 identity::Identity OwnIdentity::get() const {
   const std::lock_guard lock(mutex_);
   return agreement_.identity();
-}
-
-bool OwnIdentity::has_id() const {
-  const std::lock_guard lock(mutex_);
-  return !agreement_.identity().id().empty();
 }
 
 std::optional<identity::Identity> OwnIdentity::for_storage() const {
@@ -48,6 +47,7 @@ absl::StatusOr<bool> OwnIdentity::update(const std::function<void(identity::Agre
   const bool differs = changed.identity().SerializeAsString() != agreement_.identity().SerializeAsString();
   if (differs) CHASQUI_TRY(write_identity(data_dir_, identity_record(changed, bucket_)));
   agreement_ = std::move(changed);
+  has_id_ = !agreement_.identity().id().empty();
   return differs;
 }
 

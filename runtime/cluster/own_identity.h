@@ -2,6 +2,7 @@
 // takes effect only once it is durable. Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -20,7 +21,7 @@ class OwnIdentity {
   OwnIdentity(std::string data_dir, const identity::Start& start, identity::BucketRecord bucket);
 
   [[nodiscard]] identity::Identity get() const;
-  [[nodiscard]] bool has_id() const;  // cheaper than get()
+  [[nodiscard]] bool has_id() const { return has_id_; }  // never waits for a write of the file
   // The identity to show to the backup destination and the object store. nullopt until the cluster has admitted it.
   [[nodiscard]] std::optional<identity::Identity> for_storage() const;
   [[nodiscard]] bool is_gathering(const std::set<ProcessId>& others) const;
@@ -41,6 +42,7 @@ class OwnIdentity {
   mutable std::mutex mutex_;
   identity::Agreement agreement_;
   identity::BucketRecord bucket_;
+  std::atomic<bool> has_id_;
 };
 
 }  // namespace chasqui
