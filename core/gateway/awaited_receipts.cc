@@ -67,13 +67,14 @@ AwaitedReceipts::Entry* AwaitedReceipts::find(const std::optional<ConversationId
   return found != entries_.end() && found->conversation == *conversation ? &*found : nullptr;
 }
 
-bool AwaitedReceipts::add(const ConversationId& conversation, ShardId shard, Seq own, bool is_fresh) {
+bool AwaitedReceipts::add(const ConversationId& conversation, ShardId shard, Seq own, Source source) {
   CHASQUI_ASSERT(shard.value() < shard_ids_max, "a shard's number has 16 bits");
   Entry* entry = find(conversation);
-  if (entry != nullptr && own <= entry->own) return false;
+  // A page of history may contain an event before the gateway sees that it was accepted.
+  const bool is_news = entry == nullptr || own > entry->own || (source == Source::Write && entry->written == 0);
   if (entry == nullptr) {
     if (entries_.size() == conversations_max) {
-      if (!is_fresh) return false;
+      if (source != Source::Write) return false;
       entries_.erase(std::ranges::min_element(entries_, {}, &Entry::written));
     }
     entry = &*entries_.emplace(std::ranges::lower_bound(entries_, conversation, {}, &Entry::conversation));
@@ -81,8 +82,18 @@ bool AwaitedReceipts::add(const ConversationId& conversation, ShardId shard, Seq
     entry->shard = static_cast<std::uint16_t>(shard.value());
     entry->is_overtaken = true;  // A refresh in flight may belong to an entry that a receipt has removed.
   }
-  entry->own = own;
-  if (is_fresh) entry->written = ++writes_;
+  if (source == Source::MarksRequest) entry->backlog = Backlog::Requested;
+  if (source == Source::History && entry->backlog == Backlog::None) entry->backlog = Backlog::Missing;
+  if (!is_news) return false;
+  entry->own = std::max(entry->own, own);
+  if (source == Source::Write) entry->written = ++writes_;
+  return true;
+}
+
+bool AwaitedReceipts::take_missing_backlog(const ConversationId& conversation) {
+  Entry* entry = find(conversation);
+  if (entry == nullptr || entry->written == 0 || entry->backlog != Backlog::Missing) return false;
+  entry->backlog = Backlog::Requested;
   return true;
 }
 

@@ -21,6 +21,9 @@ class AwaitedReceipts {
   // One more replaces the conversation in which the user has written least recently.
   static constexpr std::size_t conversations_max = 1'024;
 
+  // Whether the session needs the watermarks from before it began. No receipt brings those.
+  enum class Backlog : std::uint8_t { None, Missing, Requested };
+
   struct Entry {
     ConversationId conversation;
     Seq own;                    // the user's last event; 0: unknown
@@ -28,10 +31,16 @@ class AwaitedReceipts {
     std::uint32_t written = 0;  // orders the entries by the user's last event; 0: it predates the session
     std::uint16_t shard = 0;
     bool is_overtaken = false;  // a receipt was pushed since begin_refresh(), so the result may be older
+    Backlog backlog = Backlog::None;
   };
 
-  // Returns whether `own` is news. `is_fresh` means that the user has just written it.
-  bool add(const ConversationId& conversation, ShardId shard, Seq own, bool is_fresh);
+  // How the gateway has learned of the user's event.
+  enum class Source : std::uint8_t { Write, History, MarksRequest };
+  // Returns whether `own` is news.
+  bool add(const ConversationId& conversation, ShardId shard, Seq own, Source source);
+  // A client that fetches an event of its user requests the watermarks, unless it has written a later event. This
+  // returns true once in that case, and the caller must then refresh the session.
+  [[nodiscard]] bool take_missing_backlog(const ConversationId& conversation);
 
   // These record frames that the session of `self` is sent.
   void sent(UserId self, const client::Receipt& receipt);

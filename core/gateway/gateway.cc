@@ -384,6 +384,7 @@ void Gateway::answer(Now now, SessionId id, std::uint64_t request_id, client::Se
   if (frame.has_hello()) frame.mutable_hello()->set_ping_interval_ms(limits_.ping_interval_ms);
   if (session->reads_private) strip_reads(frame, session->user);
   if (frame.has_marks()) note_receipts(*session, frame);
+  if (frame.has_history()) await_receipts_of_history(*session, frame.history());
   const std::unique_ptr<client::Head> counts(frame.has_accepted() ? frame.mutable_accepted()->release_counts()
                                                                   : nullptr);
   send(now, *session, encode(frame), out);

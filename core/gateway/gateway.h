@@ -200,6 +200,7 @@ class Gateway {
   void check_registered(const Session& session) const;
   void await_receipts(Session& session, const ConversationId& conversation, Seq own,
                       std::optional<MonoTime> written_after);
+  void await_receipts_of_history(Session& session, const client::HistoryPage& page);
   void await_receipts_of_push(Now now, Session& session, const ConversationId& conversation, Seq own);
   void note_receipts(Session& session, const client::ServerFrame& frame);
   [[nodiscard]] std::vector<ShardId> sources_of(const Session& session) const;  // sorted

@@ -21,11 +21,26 @@ void Gateway::await_receipts(Session& session, const ConversationId& conversatio
   if (!conversation.is_group() && conversation.is_with_oneself()) return;
   const ShardId shard = shard_of(conversation, shards_);
   awaited_ -= session.awaited.size();
-  const bool is_news = session.awaited.add(conversation, shard, own, written_after.has_value());
+  using Source = AwaitedReceipts::Source;
+  const bool is_news =
+      session.awaited.add(conversation, shard, own, written_after ? Source::Write : Source::MarksRequest);
   awaited_ += session.awaited.size();
   // The refresh for a fault may have run before the gateway knew of this event.
-  if (is_news && written_after && *written_after < std::max(session.gap_at, leader_changed_at_))
-    mark_stale(session, shard);
+  const bool follows_fault = is_news && written_after && *written_after < std::max(session.gap_at, leader_changed_at_);
+  if (session.awaited.take_missing_backlog(conversation) || follows_fault) mark_stale(session, shard);
+}
+
+void Gateway::await_receipts_of_history(Session& session, const client::HistoryPage& page) {
+  const auto conversation = ConversationId::parse(page.conversation());
+  if (!conversation || (!conversation->is_group() && conversation->is_with_oneself())) return;
+  const auto own = std::find_if(page.events().rbegin(), page.events().rend(),
+                                [&](const client::Event& event) { return UserId(event.sender()) == session.user; });
+  if (own == page.events().rend()) return;
+  const ShardId shard = shard_of(*conversation, shards_);
+  awaited_ -= session.awaited.size();
+  session.awaited.add(*conversation, shard, Seq(own->seq()), AwaitedReceipts::Source::History);
+  awaited_ += session.awaited.size();
+  if (session.awaited.take_missing_backlog(*conversation)) mark_stale(session, shard);
 }
 
 void Gateway::await_receipts(SessionId id, const ConversationId& conversation, Seq own,
