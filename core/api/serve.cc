@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/api/chat/replay.h"
 #include "core/api/entry_points.h"
 #include "core/api/field_limits.h"
 #include "core/api/handlers.h"
 #include "core/api/issuers.h"
-#include "core/api/replay.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/base/address.h"

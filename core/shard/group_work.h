@@ -1,5 +1,5 @@
 // The work on groups that follows from a change to an account. The groups are on other shards, so the command that
-// changes the account stores a record, and a job of the shard's leader works it off (core/api/group_work.cc).
+// changes the account stores a record, and a job of the shard's leader works it off (core/api/groups/group_work.cc).
 //
 // A user has at most one record of each kind, and a new request replaces it. The job removes a record only if it is
 // unchanged. `apply` stores none below feature level 12.

@@ -3,7 +3,8 @@
 //
 // The flag in the header is only a hint. While it is set, the conversation's leader asks the member's shard before each
 // message, and acts on that answer. A flag that is wrongly set therefore costs one query, but a missing flag lets
-// messages pass unnoticed. The records of the table Leavers say which flags have yet to be set (core/api/leavers.cc).
+// messages pass unnoticed. The records of the table Leavers say which flags have yet to be set
+// (core/api/groups/leavers.cc).
 #pragma once
 
 #include <cstdint>

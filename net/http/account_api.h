@@ -1,4 +1,4 @@
-// Helpers for the account routes, whose handlers are in core/api/accounts.cc.
+// Helpers for the account routes, whose handlers are in core/api/accounts/accounts.cc.
 #pragma once
 
 #include <cstdint>

@@ -5,7 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "core/api/bot_events.h"
+#include "core/api/bots/bot_events.h"
 #include "net/clock.h"
 #include "net/turn_url.h"
 #include "proto/api.pb.h"

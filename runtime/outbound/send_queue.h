@@ -42,7 +42,8 @@ struct QueueLimits {
 
 constexpr std::chrono::milliseconds kRecentPeriod{250};
 
-// A bot delivers to 32 conversations at a time (core/api/work_queue.h), and the slow ones must not hold up the others.
+// A bot delivers to 32 conversations at a time (core/api/bots/work_queue.h), and the slow ones must not hold up the
+// others.
 constexpr QueueLimits kWebhookLimits{.in_flight_max = 1024, .probes_max = 768, .probes_per_origin_max = 32};
 constexpr QueueLimits kInteractiveLimits{.in_flight_max = 32, .probes_per_origin_max = 16, .waiting_max = 256};
 

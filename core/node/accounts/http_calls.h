@@ -1,4 +1,4 @@
-// Serves an HttpCall with the handlers of the account routes (core/api/accounts.cc).
+// Serves an HttpCall with the handlers of the account routes (core/api/accounts/accounts.cc).
 #pragma once
 
 #include "core/io.h"

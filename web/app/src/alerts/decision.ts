@@ -1,7 +1,7 @@
 // The one decision whether a message, invitation or join request alerts on this page, and how.
 // All times are the server's.
 //
-// What may alert at all follows the push rules (core/api/push_news.cc). core/node/api/alert_cases.txt tests both.
+// What may alert at all follows the push rules (core/api/push/push_news.cc). core/node/api/alert_cases.txt tests both.
 import { isQuietAt, type QuietSettings } from '@chasqui/client';
 
 export interface Arrival {

@@ -1,0 +1,56 @@
+#include "core/api/accounts/display_names.h"
+
+#include <cstdint>
+#include <utility>
+
+#include "core/api/handlers.h"
+#include "core/base/bounds.h"
+#include "core/base/check.h"
+#include "core/gateway/name_text.h"
+#include "core/gateway/profile_content.h"
+
+namespace chasqui::api {
+
+std::string provider_name_in(const ExternalResponse& claims) {
+  std::string name;
+  std::uint64_t points = 0;
+  for (const char byte : gateway::without_blanks_around(claims.name())) {
+    const bool begins_point = (static_cast<unsigned char>(byte) & 0xC0U) != 0x80U;
+    if (begins_point && ++points > bounds::name_points_max) break;
+    name += byte;
+  }
+  client::SetProfile profile;
+  profile.set_name(std::move(name));
+  return gateway::tidy_profile(profile).ok() ? profile.name() : std::string();
+}
+
+Task<> follow_provider_name(Call& call, SignOn sign_on, const ExternalResponse& claims) {
+  CHASQUI_ASSERT(sign_on.account.id, "only an existing account has a name");
+  const std::string name = provider_name_in(claims);
+  if (name.empty() || secret_hash(name) == sign_on.state.provider_name_hash()) co_return;
+  // At the first login, nothing shows whether the name is new. It then yields only to an administrator's correction.
+  const bool keeps_name = sign_on.state.provider_name_hash().empty() && sign_on.state.is_name_corrected();
+  AccountEdit edit(call, sign_on.user);
+  edit->set_set_name(name);
+  Query transaction = keeps_name ? Query(edit.query.shard) : edit.query;
+  sign_on.state.set_provider_name_hash(secret_hash(name));
+  sign_on.state.clear_is_name_corrected();
+  add_sign_on_write(call, transaction, sign_on);
+  co_await call.try_ask(std::move(transaction));
+}
+
+Task<> set_user_name(Call& call, const SetUserNameRequest& request, Empty&) {
+  client::SetProfile profile;
+  profile.set_name(request.name());
+  const absl::Status status = gateway::tidy_profile(profile);
+  if (!status.ok()) co_await call.fail(status);
+  const StoredAccount account = co_await resolve_user(call, request.user());
+  SignOn sign_on = co_await read_sign_on(call, account.id);
+  AccountEdit edit(call, account, "user.name", profile.name());
+  edit->set_set_name(profile.name());
+  sign_on.state.set_is_name_corrected(true);
+  add_sign_on_write(call, edit.query, sign_on);
+  co_await call.ask(edit.query);
+}
+
+}  // namespace chasqui::api

@@ -1,0 +1,263 @@
+// The job that does a user's pending work on groups (core/shard/group_work.h).
+//
+// A record is removed only after its work is done, and each step first looks at the group, so repeating it is harmless.
+// If a shard is unavailable, the job fails and starts again a second later.
+#include <algorithm>
+#include <iterator>
+#include <limits>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/api/entry_points.h"
+#include "core/api/groups/automatic_groups.h"
+#include "core/api/groups/managed_groups.h"
+#include "core/api/identity/identities.h"
+#include "core/api/rows.h"
+#include "core/api/users.h"
+#include "core/base/bounds.h"
+#include "core/base/check.h"
+#include "core/shard/group.h"
+#include "core/shard/group_work.h"
+
+namespace chasqui::api {
+namespace {
+
+using GroupIds = std::set<ConversationId>;
+
+void insert_group_id(const std::string& bytes, GroupIds& groups) {
+  const auto id = ConversationId::parse(bytes);
+  if (id && id->is_group()) groups.insert(*id);
+}
+
+GroupIds group_ids_in(const records::GroupWork& work) {
+  GroupIds groups;
+  for (const std::string& bytes : work.groups()) insert_group_id(bytes, groups);
+  return groups;
+}
+
+// Each attempt starts at another group, so that one unavailable shard does not hold up the other groups for long.
+std::vector<ConversationId> from_a_random_group(const Call& call, const GroupIds& groups) {
+  std::vector<ConversationId> order(groups.begin(), groups.end());
+  if (order.size() > 1)
+    std::ranges::rotate(order, order.begin() + static_cast<std::ptrdiff_t>(call.random().below(order.size())));
+  return order;
+}
+
+Task<> report_group_failure(Call& call, ConversationId group, const char* action, const std::string& detail) {
+  Query query(shard_of(group, call.shards()));
+  add_audit(call, query, action, group.hex(), detail);
+  co_await call.ask(std::move(query));
+}
+
+// ------------------------------------------------------------------------------------------------------------- joining
+
+// Returns whether the user is a member afterwards.
+Task<bool> join_automatically(Call& call, const StoredAccount& account, ConversationId id, const char* reason) {
+  const ManagedGroupRow group = co_await read_managed_group(call, id);
+  if (!group.exists()) co_return false;
+  ServerChange addition;
+  addition.action = "group.add";
+  addition.detail = absl::StrCat(account.row.handle(), " (", reason, ")");
+  addition.change.mutable_add()->add_users(account.id.value());
+  if (shard::find_member(group.row, account.id) == nullptr) {
+    std::string obstacle;
+    if (!group.has_room_for(1)) obstacle = absl::StrCat("the group is full at ", bounds::group_members_max, " members");
+    if (shard::is_banned(group.row, account.id)) obstacle = "the user is banned from the group";
+    if (!obstacle.empty()) {
+      co_await report_group_failure(call, id, "group.add_failed", absl::StrCat(addition.detail, ": ", obstacle));
+      co_return false;
+    }
+    co_await commit_server_change(call, id, addition);
+  }
+  co_await replace_suspended_owner(call, id);
+  co_return true;
+}
+
+Task<> join_as_new_account(Call& call, const StoredAccount& account, const GroupIds& groups, const char* reason) {
+  const std::vector<ConversationId> order = from_a_random_group(call, groups);
+  for (const ConversationId& id : order) {
+    // A repeated attempt must not bring back a user who has joined and left in the meantime.
+    const std::string former = co_await get_row(call, keys::former(shard_of(id, call.shards()), id, account.id));
+    if (former.empty()) co_await join_automatically(call, account, id, reason);
+  }
+}
+
+Task<> join_default_groups(Call& call, const StoredAccount& account) {
+  const records::GroupRules rules = co_await read_group_rules(call);
+  GroupIds groups;
+  for (const records::GroupRules::Rule& rule : rules.rules()) {
+    if (rule.is_default()) insert_group_id(rule.group(), groups);
+  }
+  co_await join_as_new_account(call, account, groups, "default group");
+}
+
+// -------------------------------------------------------------------------------------------------------------- claims
+
+// Returns whether the user is out of the group afterwards.
+Task<bool> leave_for_lost_claim(Call& call, const StoredAccount& account, ConversationId id) {
+  const ManagedGroupRow group = co_await read_managed_group(call, id);
+  if (shard::find_member(group.row, account.id) == nullptr) co_return true;
+  ServerChange removal;
+  removal.action = "group.remove";
+  removal.detail = account.row.handle() + " no longer has the claim";
+  removal.change.mutable_remove()->set_user(account.id.value());
+  if (shard::owner_of(group.row) == account.id) {
+    const bool is_replaced = co_await replace_owner(call, group, removal.detail);
+    if (!is_replaced) {
+      co_await report_group_failure(call, id, "group.remove_failed",
+                                    removal.detail + ", but no other member can own the group");
+      co_return false;
+    }
+  }
+  co_await commit_server_change(call, id, removal);
+  co_return true;
+}
+
+// Only a difference from the user's claimed groups changes a membership. So a member who never had the claim stays,
+// and one who has left the group stays out.
+Task<> follow_claims(Call& call, const StoredAccount& account, const records::GroupWork& work) {
+  const records::GroupRules rules = co_await read_group_rules(call);
+  GroupIds ruled;
+  GroupIds wanted;
+  for (const records::GroupRules::Rule& rule : rules.rules()) {
+    if (rule.claim_value().empty()) continue;
+    insert_group_id(rule.group(), ruled);
+    if (std::ranges::count(work.claim_hashes(), claim_value_hash(rule.claim_value())) > 0)
+      insert_group_id(rule.group(), wanted);
+  }
+  const std::string key = shard::claimed_groups_key(shard_of(account.id, call.shards()), account.id);
+  const std::string stored = co_await get_row(call, key);
+  GroupIds claimed = group_ids_in(decode<records::Record>(stored).group_work());
+  GroupIds changed;
+  std::ranges::set_symmetric_difference(claimed, wanted, std::inserter(changed, changed.end()));
+  const std::vector<ConversationId> order = from_a_random_group(call, changed);
+  for (const ConversationId& id : order) {
+    if (wanted.contains(id)) {
+      const bool is_member = co_await join_automatically(call, account, id, "claim");
+      if (!is_member) continue;
+      claimed.insert(id);
+    } else {
+      if (ruled.contains(id)) {
+        const bool has_left = co_await leave_for_lost_claim(call, account, id);
+        if (!has_left) continue;
+      }
+      claimed.erase(id);
+    }
+    records::Record record;
+    for (const ConversationId& group : claimed) record.mutable_group_work()->add_groups(group.str());
+    co_await call.ask(write_record(key, record.SerializeAsString()));
+  }
+}
+
+// ----------------------------------------------------------------------------------------------------------
+// offboarding
+
+// The index also lists the groups that the user has left, and it outlives the account.
+Task<GroupIds> groups_in_index(Call& call, UserId user) {
+  std::string prefix = keys::index(shard_of(user, call.shards()), user, ConversationId());
+  prefix.resize(prefix.size() - sizeof(ConversationId));
+  Scan scan(prefix, 256);
+  scan.skip_to(prefix + '\x80');  // group IDs have the top bit set
+  GroupIds groups;
+  while (!scan.is_done()) {
+    const peer::ApiRows page = co_await scan.next(call);
+    for (const peer::StateRow& row : page.rows()) insert_group_id(row.key().substr(prefix.size()), groups);
+  }
+  co_return groups;
+}
+
+// The grants already admit nobody while their issuer is inactive. Ending them keeps it so after a restoration.
+Task<> end_group_grants(Call& call, const ManagedGroupRow& group, UserId issuer, std::int64_t changed_ms) {
+  // After the group's row, so that a grant from after a restoration is not taken for that of a suspended user.
+  const StoredAccount account = co_await find_account(call, issuer);
+  const bool is_active = account.id && !account.row.security().is_suspended();
+  const std::int64_t until_ms = is_active ? changed_ms : std::numeric_limits<std::int64_t>::max();
+  const std::string name = account.id ? account.row.handle() : absl::StrCat("the deleted user ", issuer.value());
+  ServerChange ending;
+  ending.action = "group.revoke";
+  ending.departed = issuer;
+  for (const state::Link& link : group.row.links()) {
+    if (UserId(link.by()) != issuer || link.time_ms() > until_ms) continue;
+    ending.change.mutable_revoke_link()->set_secret_hash(link.secret_hash());
+    ending.detail = "a link of " + name;
+    co_await commit_server_change(call, group.id, ending);
+  }
+  for (const state::GroupInvitation& invitation : group.row.invitations()) {
+    if (UserId(invitation.by()) != issuer || invitation.time_ms() > until_ms) continue;
+    ending.change.mutable_remove()->set_user(invitation.user());
+    ending.detail = "an invitation from " + name;
+    co_await commit_server_change(call, group.id, ending);
+  }
+}
+
+// A restored user may be the first who can inherit a group from a suspended owner.
+Task<> review_groups(Call& call, UserId user, const records::GroupWork& work) {
+  const GroupIds groups = co_await groups_in_index(call, user);
+  const std::vector<ConversationId> order = from_a_random_group(call, groups);
+  for (const ConversationId& id : order) {
+    const ManagedGroupRow group = co_await read_managed_group(call, id);
+    co_await end_group_grants(call, group, user, work.time_ms());
+    if (shard::find_member(group.row, user) != nullptr) co_await replace_suspended_owner(call, id);
+  }
+}
+
+Task<> do_group_work_of_kind(Call& call, const StoredAccount& account, shard::GroupWorkKind kind,
+                             const records::GroupWork& work) {
+  CHASQUI_ASSERT(account.id, "a deleted account joins nothing");
+  if (kind == shard::GroupWorkKind::Defaults) co_await join_default_groups(call, account);
+  if (kind == shard::GroupWorkKind::Claims) co_await follow_claims(call, account, work);
+  if (kind != shard::GroupWorkKind::Invitation) co_return;
+  const GroupIds groups = group_ids_in(work);
+  co_await join_as_new_account(call, account, groups, "invitation");
+}
+
+}  // namespace
+
+Task<> find_group_work(Call& call, ShardId shard) {
+  for (Scan scan(shard::group_work_prefix(shard), 64); !scan.is_done();) {
+    const peer::ApiRows page = co_await scan.next(call);
+    for (const peer::StateRow& row : page.rows()) {
+      const UserId user = shard::user_of_group_work(shard, row.key());
+      while (user && !call.context.start_group_worker(user)) co_await call.sleep(1'000);
+    }
+  }
+}
+
+Task<> do_group_work(Call& call, UserId user) {
+  call.caller.id = server_user;  // the actor of the audit entries
+  call.caller.row.set_handle(server_handle);
+  const ShardId home = shard_of(user, call.shards());
+  // A request that has found the account active just before a suspension can still make it an owner. It needs at most
+  // two deadlines, so the groups are reviewed once more after that time.
+  const Duration settling = limit_ms(2 * call.limits().deadline_ms_max + 1'000);
+  std::string reviewed;
+  MonoTime settled;
+  for (;;) {
+    Scan scan(shard::group_work_prefix(home, user), 16);
+    const peer::ApiRows page = co_await scan.next(call);
+    if (page.rows().empty()) co_return;
+    const StoredAccount account = co_await find_account(call, user);
+    bool is_settling = false;
+    for (const peer::StateRow& row : page.rows()) {
+      const auto kind = static_cast<shard::GroupWorkKind>(row.key().back());
+      const records::GroupWork work = decode<records::Record>(row.value()).group_work();
+      if (kind == shard::GroupWorkKind::Review) {
+        if (std::exchange(reviewed, row.value()) != row.value()) settled = call.now().mono + settling;
+        is_settling = account.row.security().is_suspended() && call.now().mono < settled;
+        co_await review_groups(call, user, work);
+        if (is_settling) continue;
+      } else if (account.id) {
+        co_await do_group_work_of_kind(call, account, kind, work);
+      }
+      Query removal = write_record(row.key(), "", &row.value());
+      if (!account.id) add_write(removal, shard::claimed_groups_key(home, user), "");
+      co_await try_commit(call, std::move(removal));
+    }
+    if (is_settling) co_await call.sleep_until_woken(settled);
+  }
+}
+
+}  // namespace chasqui::api
