@@ -48,19 +48,21 @@ chasqui_fuzz(turn SOURCES turn_fuzz.cc ${CMAKE_SOURCE_DIR}/net/turn_url.cc ${CMA
   DEPS core_base absl::status absl::statusor absl::strings OpenSSL::Crypto)
 find_library(CJOSE_LIBRARY cjose REQUIRED)
 find_package(ZLIB REQUIRED)
-set(hook_parsers emoji_codes.cc gzip.cc hook_body.cc json_syntax.cc slack_markup.cc slack_message.cc)
-list(TRANSFORM hook_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/outbound/)
-set(outbound_parsers encoding.cc id_token.cc push_encryption.cc)
-list(TRANSFORM outbound_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/outbound/)
+set(hook_parsers formats/gzip.cc formats/json_syntax.cc services/bots/emoji_codes.cc services/bots/hook_body.cc
+  services/bots/slack_markup.cc services/bots/slack_message.cc)
+list(TRANSFORM hook_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/)
+set(outbound_parsers formats/encoding.cc services/identity/id_token.cc services/push/push_encryption.cc)
+list(TRANSFORM outbound_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/)
 chasqui_fuzz(outbound SOURCES outbound_fuzz.cc ${outbound_parsers} ${hook_parsers}
   DEPS core_base absl::status absl::statusor absl::strings Boost::json OpenSSL::Crypto ${CJOSE_LIBRARY} ZLIB::ZLIB)
 find_package(ICU REQUIRED COMPONENTS uc)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
-set(page_parsers address_guard.cc html_references.cc html_tags.cc page_metadata.cc page_text.cc url.cc)
-list(TRANSFORM page_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/outbound/)
+set(page_parsers outbound/address_guard.cc outbound/url.cc services/previews/html_references.cc services/previews/html_tags.cc
+  services/previews/page_metadata.cc services/previews/page_text.cc)
+list(TRANSFORM page_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/)
 chasqui_fuzz(page SOURCES page_fuzz.cc ${page_parsers}
   DEPS core_base core_gateway absl::status absl::statusor absl::strings ICU::uc PkgConfig::CURL)
-set(api_parsers json_api/json_codec.cc json_api/request_parser.cc json_api/scim.cc outbound/encoding.cc)
+set(api_parsers formats/encoding.cc formats/json_codec.cc json_api/request_parser.cc services/identity/scim.cc)
 list(TRANSFORM api_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/)
 if(TARGET core_node AND TARGET core_testing)
   chasqui_fuzz(api SOURCES api_fuzz.cc ${api_parsers} ${hook_parsers} DEPS core_node core_testing Boost::json ZLIB::ZLIB RUNS 40)

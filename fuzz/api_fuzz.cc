@@ -11,7 +11,7 @@
 #include "core/gateway/content.h"
 #include "core/testing/nodes.h"
 #include "google/protobuf/util/message_differencer.h"
-#include "runtime/json_api/json_codec.h"
+#include "runtime/formats/json_codec.h"
 #include "runtime/json_api/request_parser.h"
 
 namespace chasqui::api_fuzz {

@@ -12,13 +12,13 @@
 #include "absl/strings/str_split.h"
 #include "core/base/check.h"
 #include "core/base/percent_encoding.h"
-#include "runtime/outbound/encoding.h"
-#include "runtime/outbound/gzip.h"
-#include "runtime/outbound/id_token.h"
-#include "runtime/outbound/json_syntax.h"
-#include "runtime/outbound/push_encryption.h"
-#include "runtime/outbound/slack_markup.h"
-#include "runtime/outbound/slack_message.h"
+#include "runtime/formats/encoding.h"
+#include "runtime/formats/gzip.h"
+#include "runtime/formats/json_syntax.h"
+#include "runtime/services/bots/slack_markup.h"
+#include "runtime/services/bots/slack_message.h"
+#include "runtime/services/identity/id_token.h"
+#include "runtime/services/push/push_encryption.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace outbound = chasqui::outbound;

@@ -8,8 +8,8 @@
 #include "core/base/check.h"
 #include "core/gateway/content.h"
 #include "core/gateway/link_preview.h"
-#include "runtime/outbound/page_metadata.h"
 #include "runtime/outbound/url.h"
+#include "runtime/services/previews/page_metadata.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace outbound = chasqui::outbound;

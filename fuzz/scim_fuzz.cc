@@ -9,7 +9,7 @@
 #include "core/base/percent_encoding.h"
 #include "core/gateway/content.h"
 #include "proto/api.pb.h"
-#include "runtime/json_api/json_codec.h"
+#include "runtime/formats/json_codec.h"
 #include "runtime/json_api/request_parser.h"
 
 namespace chasqui::scim_fuzz {

@@ -4,22 +4,26 @@ find_package(tomlplusplus REQUIRED)
 find_package(pugixml REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(CLI11 CONFIG)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
+find_package(ICU REQUIRED COMPONENTS uc)
+find_library(CJOSE_LIBRARY cjose REQUIRED)  # Its pkg-config file needs libjansson-dev, which nothing here uses.
 find_library(UTF8PROC_LIBRARY utf8proc REQUIRED)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-pull)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
-add_subdirectory(auth)
+add_subdirectory(data)
 add_subdirectory(json_api)
-add_subdirectory(outbound)
 chasqui_library(runtime SUBDIRS base cluster reactor telemetry
-  COLD_SUBDIRS admin api auth backup config json_api maintenance media media/s3 process
-  TEST_LABELS threads TEST_DEPS ZLIB::ZLIB
+  COLD_SUBDIRS admin api auth backup config formats json_api maintenance media media/s3 operations outbound process
+  services/bots services/identity services/previews services/push
+  TEST_LABELS threads TEST_DEPS OpenSSL::SSL
   DEPS core_node core_restore core_backup PkgConfig::ZSTD storage net build_version web_files spdlog::spdlog tomlplusplus::tomlplusplus
-  ${UTF8PROC_LIBRARY} PkgConfig::SYSTEMD PkgConfig::PROMETHEUS PkgConfig::CURL pugixml::pugixml runtime_outbound absl::time)
+  ${UTF8PROC_LIBRARY} PkgConfig::SYSTEMD PkgConfig::PROMETHEUS PkgConfig::CURL pugixml::pugixml absl::time
+  Boost::json PkgConfig::SODIUM OpenSSL::Crypto ${CJOSE_LIBRARY} ICU::uc ZLIB::ZLIB)
 
-add_subdirectory(restore)
-chasqui_program(chasquid SOURCES chasquid/huge_pages.cc chasquid/main.cc DEPS runtime runtime_restore)
+add_subdirectory(commands)
+chasqui_program(chasquid SOURCES chasquid/huge_pages.cc chasquid/main.cc DEPS runtime runtime_commands)
 chasqui_cold(chasquid)  # its own file reads the arguments
 chasqui_link_first(chasquid core_node core_shard core_replica core_gateway core_fanout core_wire core_base proto net storage runtime
   core_client core_media core_meta)

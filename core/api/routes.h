@@ -262,7 +262,7 @@ enum class Access : std::uint8_t {
   X(get_health, "GET", "/v1/admin/health", Admin, Empty, Health, 200, "Get the health of the cluster")
 
 // The cluster operations, with the same columns and the messages of proto/cluster_api.proto. They must work while the
-// cluster does not, so the process serves them outside the core (runtime/process/cluster_admin.h). That is possible
+// cluster does not, so the process serves them outside the core (runtime/operations/cluster_admin.h). That is possible
 // only for the admin socket, which needs no token. Over HTTP, the core refuses them like any other route of the
 // operator.
 #define CHASQUI_CLUSTER_ROUTES(X)                                                                                  \

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "proto/cluster_api.pb.h"
-#include "runtime/json_api/json_codec.h"
+#include "runtime/formats/json_codec.h"
 #include "runtime/json_api/request_parser.h"
 
 namespace chasqui::text_commands_test {

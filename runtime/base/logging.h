@@ -2,7 +2,7 @@
 //
 // A line is a sentence and fields. What may stand in a field (design_reference.md, Security): numbers, codes, ids cut
 // to 8 hex digits, addresses cut to their network. Never content, names, tokens or passwords. The only
-// exception is the subject and claims of a refused single sign-on (runtime/json_api/sso_log.h).
+// exception is the subject and claims of a refused single sign-on (runtime/services/identity/sso_log.h).
 #pragma once
 
 #include <cstdint>

@@ -12,11 +12,11 @@
 #include "proto/api.pb.h"
 #include "proto/client.pb.h"
 #include "runtime/api/file_syntax.h"
-#include "runtime/json_api/json_codec.h"
+#include "runtime/formats/json_codec.h"
 #include "runtime/json_api/openapi.h"
 #include "runtime/json_api/request_body.h"
 #include "runtime/json_api/request_parser.h"
-#include "runtime/json_api/scim_response.h"
+#include "runtime/services/identity/scim_response.h"
 
 namespace chasqui {
 namespace {

@@ -11,10 +11,10 @@
 #include "proto/api.pb.h"
 #include "runtime/base/logging.h"
 #include "runtime/config/config_text.h"
-#include "runtime/json_api/json_codec.h"
-#include "runtime/json_api/time_zones.h"
-#include "runtime/outbound/encoding.h"
-#include "runtime/outbound/webhook_signature.h"
+#include "runtime/formats/encoding.h"
+#include "runtime/formats/json_codec.h"
+#include "runtime/services/bots/webhook_signature.h"
+#include "runtime/services/push/time_zones.h"
 
 namespace chasqui {
 namespace {

@@ -10,11 +10,11 @@
 #include "absl/status/statusor.h"
 #include "core/base/account_policy.h"
 #include "runtime/config/config.h"
-#include "runtime/json_api/link_previewer.h"
-#include "runtime/json_api/push_sender.h"
-#include "runtime/json_api/sso_log.h"
 #include "runtime/outbound/http_sender.h"
-#include "runtime/outbound/oidc.h"
+#include "runtime/services/identity/oidc.h"
+#include "runtime/services/identity/sso_log.h"
+#include "runtime/services/previews/link_previewer.h"
+#include "runtime/services/push/push_sender.h"
 
 namespace chasqui {
 

@@ -12,9 +12,9 @@
 #include "core/base/check.h"
 #include "google/protobuf/descriptor.pb.h"
 #include "proto/api.pb.h"
-#include "runtime/json_api/json_codec.h"
+#include "runtime/formats/json_codec.h"
 #include "runtime/json_api/request_parser.h"
-#include "runtime/json_api/scim.h"
+#include "runtime/services/identity/scim.h"
 
 namespace chasqui::api {
 namespace json = boost::json;

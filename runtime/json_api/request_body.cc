@@ -8,7 +8,7 @@
 #include "proto/api.pb.h"
 #include "runtime/auth/common_passwords.h"
 #include "runtime/auth/password_forms.h"
-#include "runtime/outbound/gzip.h"
+#include "runtime/formats/gzip.h"
 
 namespace chasqui {
 namespace {

@@ -12,11 +12,11 @@
 #include "absl/strings/str_split.h"
 #include "core/base/text.h"
 #include "proto/api.pb.h"
-#include "runtime/json_api/json_codec.h"
-#include "runtime/json_api/scim.h"
-#include "runtime/outbound/encoding.h"
-#include "runtime/outbound/json_syntax.h"
-#include "runtime/outbound/slack_message.h"
+#include "runtime/formats/encoding.h"
+#include "runtime/formats/json_codec.h"
+#include "runtime/formats/json_syntax.h"
+#include "runtime/services/bots/slack_message.h"
+#include "runtime/services/identity/scim.h"
 
 namespace chasqui::api {
 namespace {

@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/text.h"
+#include "runtime/formats/gzip.h"
 #include "runtime/outbound/address_guard.h"
-#include "runtime/outbound/gzip.h"
 
 namespace chasqui::outbound {
 namespace {

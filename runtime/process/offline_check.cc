@@ -9,7 +9,7 @@
 #include "core/shard/state_verifier.h"
 #include "net/peer/joining.h"
 #include "runtime/cluster/peer_memory.h"
-#include "runtime/process/store_layout.h"
+#include "runtime/operations/store_layout.h"
 #include "storage/blob_files.h"
 #include "storage/library_version.h"
 #include "storage/maintenance.h"

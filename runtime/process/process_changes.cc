@@ -7,7 +7,7 @@
 #include "core/meta/wishes.h"
 #include "net/peer/joining.h"
 #include "runtime/base/logging.h"
-#include "runtime/process/map_requests.h"
+#include "runtime/operations/map_requests.h"
 #include "runtime/process/process_nodes.h"
 
 namespace chasqui {

@@ -1,0 +1,124 @@
+#include "runtime/services/push/push_sender.h"
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "net/clock.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/outbound/url.h"
+#include "runtime/services/push/push_payload.h"
+#include "runtime/services/push/push_response.h"
+
+namespace chasqui {
+namespace {
+
+constexpr std::size_t kPushJobsMax = 8192;
+
+absl::Status push_overload() {
+  return absl::ResourceExhaustedError(
+      absl::StrCat(kPushJobsMax, " push notifications are already pending: try again later"));
+}
+
+// A push about a ringing call expires with it, unless it has other news too.
+std::uint32_t lifetime_s(const api::PushMessage& message) {
+  const bool is_only_call = message.chats_size() == 1 && message.more() == 0 && message.chats(0).has_rings_s();
+  return is_only_call ? message.chats(0).rings_s() : 86'400;
+}
+
+}  // namespace
+
+// Its steps run one after another, on the threads of the worker and of the HTTP sender.
+struct PushSender::Attempt {
+  api::ExternalRequest::Push push;
+  Done done;
+  std::string contact = {};   // The VAPID subject of the latest request.
+  bool is_shortened = false;  // The service has refused the full push as too large.
+};
+
+PushSender::PushSender(outbound::HttpSender& http, std::string contact, std::vector<std::string> origins)
+    : http_(http), contact_(std::move(contact)), origins_(std::move(origins)), worker_(1, kPushJobsMax) {}
+
+void PushSender::generate_key(const Done& done) {
+  const bool is_queued = worker_.submit([done] {
+    const auto key = outbound::generate_key_pair();
+    if (!key.ok()) return done(key.status());
+    api::ExternalResponse response;
+    response.set_private_key(key->private_key);
+    response.set_public_key(key->public_key);
+    done(std::move(response));
+  });
+  if (!is_queued) done(push_overload());
+}
+
+void PushSender::check(api::SetPushRequest subscription, const Done& done) {
+  const bool is_queued = worker_.submit([this, subscription = std::move(subscription), done] {
+    absl::Status status = http_.check_url(subscription.endpoint());
+    if (!status.ok()) return done(absl::InvalidArgumentError(absl::StrCat("endpoint: ", status.message())));
+    status = outbound::parse_subscription_keys(subscription.keys().p256dh(), subscription.keys().auth()).status();
+    status.Update(click_origin(subscription.origin(), origins_).status());
+    if (!status.ok()) return done(status);
+    done(api::ExternalResponse());
+  });
+  if (!is_queued) done(push_overload());
+}
+
+void PushSender::send(api::ExternalRequest::Push push, const Done& done) {
+  submit(std::make_shared<Attempt>(Attempt{std::move(push), done}));
+}
+
+void PushSender::submit(const std::shared_ptr<Attempt>& attempt) {
+  const bool is_queued = worker_.submit([this, attempt] {
+    auto request = build_request(*attempt);
+    if (!request.ok()) return finish(*attempt, request.status());
+    const bool can_shorten = !attempt->is_shortened &&
+                             request->body->size() > outbound::kPushPaddingStepBytes + outbound::kPushOverheadBytes;
+    http_.send(*std::move(request), [this, attempt, can_shorten](const absl::StatusOr<outbound::Response>& sent) {
+      if (!sent.ok() || sent->status != 413 || !can_shorten) return finish(*attempt, sent);
+      // The core would pause the device, and then send the same chats again.
+      attempt->is_shortened = true;
+      submit(attempt);
+    });
+  });
+  if (!is_queued) finish(*attempt, push_overload());
+}
+
+void PushSender::finish(const Attempt& attempt, const absl::StatusOr<outbound::Response>& sent) {
+  api::ExternalResponse response = push_response(sent, attempt.contact);
+  ++attempts_.at(static_cast<std::size_t>(response.push().outcome()));
+  attempt.done(std::move(response));
+}
+
+boost::json::object PushSender::attempts() const {
+  boost::json::object counts;
+  for (std::size_t i = 0; i < attempts_.size(); ++i) {
+    counts[absl::AsciiStrToLower(api::PushResult::Outcome_Name(static_cast<int>(i)))] = attempts_[i].load();
+  }
+  return counts;
+}
+
+absl::StatusOr<outbound::Request> PushSender::build_request(Attempt& attempt) {
+  const api::ExternalRequest::Push& push = attempt.push;
+  const api::SetPushRequest& subscription = push.subscription();
+  CHASQUI_ASSIGN(endpoint, outbound::parse_url(subscription.endpoint()));
+  CHASQUI_ASSIGN(keys, outbound::parse_subscription_keys(subscription.keys().p256dh(), subscription.keys().auth()));
+  CHASQUI_ASSIGN(origin, click_origin(subscription.origin(), origins_));
+  const std::string payload =
+      push_payload(push.message(), subscription.generic_text(), origin,
+                   attempt.is_shortened ? outbound::kPushPaddingStepBytes : outbound::kPushPlaintextBytesMax);
+  CHASQUI_ASSIGN(body, outbound::encrypt_push(payload, keys));
+  attempt.contact = contact_.empty() ? origin : contact_;
+  CHASQUI_ASSIGN(authorization, tokens_.authorization({push.private_key(), push.public_key()}, endpoint.origin,
+                                                      attempt.contact, now().wall.ms / 1'000));
+  outbound::Request request;
+  request.url = subscription.endpoint();
+  // There is no Topic header, because some services throttle or reject messages that have one.
+  request.headers = {{"Authorization", std::move(authorization)},
+                     {"Content-Encoding", "aes128gcm"},
+                     {"Content-Type", "application/octet-stream"},
+                     {"TTL", std::to_string(lifetime_s(push.message()))},
+                     {"Urgency", "high"}};
+  request.body = std::move(body);
+  request.lane = outbound::Lane::Push;
+  return request;
+}
+
+}  // namespace chasqui
