@@ -1,4 +1,4 @@
-// The command line's metadata removal (cli/media/camera_data.h) as a WebAssembly module for web/sdk/src/metadata.ts.
+// The command line's metadata removal (cli/media/camera_data.h) as a WebAssembly module for web/sdk/src/files/metadata.ts.
 // Offsets are doubles, which represent every file size exactly.
 #include <algorithm>
 #include <cstddef>

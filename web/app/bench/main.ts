@@ -12,7 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { Browser, BrowserContext, CDPSession, Page } from 'playwright-core';
 
-import { directId } from '../../sdk/src/bytes.js';
+import { directId } from '../../sdk/src/base/bytes.js';
 import { password, Server } from '../../sdk/tests/server.js';
 import { firstVisit, laptop, openBrowser, Visitor, type FirstVisit } from '../tests/people.js';
 import { measureCall } from './call.js';

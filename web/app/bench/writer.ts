@@ -4,14 +4,14 @@ import { readFileSync } from 'node:fs';
 
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 
-import { idBytes, toHex } from '../../sdk/src/bytes.js';
-import { Core } from '../../sdk/src/core.js';
+import { idBytes, toHex } from '../../sdk/src/base/bytes.js';
+import { Core } from '../../sdk/src/device/core.js';
 import { useCore } from '../../sdk/src/core_module.js';
 import { GroupChangeSchema, PayloadSchema, type Payload } from '../../sdk/src/gen/proto/client_pb.js';
-import { logIn } from '../../sdk/src/login.js';
+import { logIn } from '../../sdk/src/accounts/login.js';
 import type { Login, Store } from '../../sdk/src/platform.js';
 import { platform } from '../../sdk/src/platform_node.js';
-import { Transport } from '../../sdk/src/transport.js';
+import { Transport } from '../../sdk/src/device/transport.js';
 import { password } from '../../sdk/tests/server.js';
 
 const underWayMax = 4_000;

@@ -5,38 +5,38 @@ import { create } from '@bufbuild/protobuf';
 
 import { platform } from '#platform';
 import { accountEvents, connectionOf, type AccountEvents } from './account_events.js';
-import { ActionTracker } from './action_tracker.js';
-import { actOf, isRefused, type PendingAction, type Refusal } from './actions.js';
+import { ActionTracker } from './chat/action_tracker.js';
+import { actOf, isRefused, type PendingAction, type Refusal } from './chat/actions.js';
 import {
   resetPassword,
   serverSettings,
   type ResetPasswordOptions,
   type ServerOptions,
   type ServerSettings,
-} from './anonymous_api.js';
-import { directId, idBytes, isGroup, otherOf } from './bytes.js';
-import type { Call } from './call.js';
-import { CallTracker } from './call_tracker.js';
-import { ChatTracker } from './chat_tracker.js';
-import { guard } from './checks.js';
-import { Conversation } from './conversation.js';
-import type { Draft } from './conversation_host.js';
-import { Core } from './core.js';
-import { Device } from './device.js';
-import { EmbeddedLogin, type EmbeddedLoginOptions } from './embedded.js';
-import { Emitter } from './emitter.js';
-import { asError, ChasquiError, closedError, listenerError, totpSetupError } from './error.js';
-import { exportLines, type ExportOptions } from './export.js';
-import { Facts, type Fact } from './facts.js';
-import { findPeople, type FindPeopleOptions, type FoundPeople } from './find_people.js';
+} from './accounts/anonymous_api.js';
+import { directId, idBytes, isGroup, otherOf } from './base/bytes.js';
+import type { Call } from './calls/call.js';
+import { CallTracker } from './calls/call_tracker.js';
+import { ChatTracker } from './chat/chat_tracker.js';
+import { guard } from './base/checks.js';
+import { Conversation } from './chat/conversation.js';
+import type { Draft } from './chat/conversation_host.js';
+import { Core } from './device/core.js';
+import { Device } from './device/device.js';
+import { EmbeddedLogin, type EmbeddedLoginOptions } from './identity/embedded.js';
+import { Emitter } from './base/emitter.js';
+import { asError, ChasquiError, closedError, listenerError, totpSetupError } from './base/error.js';
+import { exportLines, type ExportOptions } from './accounts/export.js';
+import { Facts, type Fact } from './accounts/facts.js';
+import { findPeople, type FindPeopleOptions, type FoundPeople } from './people/find_people.js';
 import { CreateGroupSchema } from './gen/proto/client_pb.js';
-import { Group } from './group.js';
-import { permissionsMessage, type GroupPreview, type Permissions } from './group_info.js';
-import { splitLink } from './group_link.js';
-import { HttpApi } from './http_api.js';
-import { Inbox, type InboxEvent } from './inbox.js';
-import { InterruptedError, Lifetime } from './lifetime.js';
-import { fetchPreview, type LinkPreview } from './link_preview.js';
+import { Group } from './groups/group.js';
+import { permissionsMessage, type GroupPreview, type Permissions } from './groups/group_info.js';
+import { splitLink } from './groups/group_link.js';
+import { HttpApi } from './net/http_api.js';
+import { Inbox, type InboxEvent } from './chat/inbox.js';
+import { InterruptedError, Lifetime } from './base/lifetime.js';
+import { fetchPreview, type LinkPreview } from './previews/link_preview.js';
 import {
   logIn,
   logInByLink,
@@ -44,29 +44,29 @@ import {
   type LinkedOptions,
   type LoginOptions,
   type RegisterOptions,
-} from './login.js';
-import type { Message } from './message.js';
-import type { Ended, Erasure, FactState, News, Operations, Overview, OwnDevice } from './news.js';
-import { emptyState } from './news_of.js';
-import { Outbox } from './outbox.js';
-import { keyOf } from './outgoing.js';
-import { People } from './people.js';
-import type { Person } from './person.js';
+} from './accounts/login.js';
+import type { Message } from './chat/message.js';
+import type { Ended, Erasure, FactState, News, Operations, Overview, OwnDevice } from './device/news.js';
+import { emptyState } from './device/news_of.js';
+import { Outbox } from './chat/outbox.js';
+import { keyOf } from './device/outgoing.js';
+import { People } from './people/people.js';
+import type { Person } from './people/person.js';
 import type { Holder, Store } from './platform.js';
-import { setPrivacy, type PrivacySettings } from './privacy.js';
-import type { DoNotDisturbOptions, QuietHours, QuietSettings } from './quiet.js';
-import { QuietTracker } from './quiet_tracker.js';
-import { expectResponse, type RequestBody, type ResponseKind, type ResponseOf } from './requests.js';
-import { RestoreLog } from './restore_log.js';
-import { Rewinder } from './rewinder.js';
-import { cursorOf } from './search.js';
+import { setPrivacy, type PrivacySettings } from './accounts/privacy.js';
+import type { DoNotDisturbOptions, QuietHours, QuietSettings } from './push/quiet.js';
+import { QuietTracker } from './push/quiet_tracker.js';
+import { expectResponse, type RequestBody, type ResponseKind, type ResponseOf } from './device/requests.js';
+import { RestoreLog } from './restore/restore_log.js';
+import { Rewinder } from './restore/rewinder.js';
+import { cursorOf } from './search/search.js';
 import { accountMethods, accountStatics, deviceLinkSecondsMax } from './signatures.js';
-import { logInBySso, startSso, type SsoAttempt, type SsoLoginOptions, type StartSsoOptions } from './sso.js';
-import { loadStarred } from './starred.js';
-import { Streams } from './streams.js';
-import { within } from './within.js';
+import { logInBySso, startSso, type SsoAttempt, type SsoLoginOptions, type StartSsoOptions } from './identity/sso.js';
+import { loadStarred } from './chat/starred.js';
+import { Streams } from './bots/streams.js';
+import { within } from './base/within.js';
 
-declare module './parents.js' {
+declare module './chat/parents.js' {
   interface Parents {
     account: Account;
   }

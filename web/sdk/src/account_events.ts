@@ -1,15 +1,15 @@
 // The events that an Account emits.
-import type { PendingAction, Refusal } from './actions.js';
-import type { Call } from './call.js';
-import type { Conversation } from './conversation.js';
-import type { ChasquiError } from './error.js';
-import type { Fact } from './facts.js';
-import type { Group } from './group.js';
-import type { Message } from './message.js';
-import type { Ended } from './news.js';
-import type { Person } from './person.js';
-import type { QuietSettings } from './quiet.js';
-import type { StreamEvent } from './streams.js';
+import type { PendingAction, Refusal } from './chat/actions.js';
+import type { Call } from './calls/call.js';
+import type { Conversation } from './chat/conversation.js';
+import type { ChasquiError } from './base/error.js';
+import type { Fact } from './accounts/facts.js';
+import type { Group } from './groups/group.js';
+import type { Message } from './chat/message.js';
+import type { Ended } from './device/news.js';
+import type { Person } from './people/person.js';
+import type { QuietSettings } from './push/quiet.js';
+import type { StreamEvent } from './bots/streams.js';
 
 export interface AccountEvents {
   message: Message; // somebody has written; told again in the next life if the program ends before its listeners have

@@ -1,6 +1,6 @@
 // Locates and compiles chasqui.wasm.
-import { rule, typeName } from './checks.js';
-import { asError, ChasquiError } from './error.js';
+import { rule, typeName } from './base/checks.js';
+import { asError, ChasquiError } from './base/error.js';
 
 let core: string | URL | BufferSource | WebAssembly.Module | undefined;
 

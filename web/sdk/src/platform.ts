@@ -1,7 +1,7 @@
 // What Node and a page have in common: each implements it once (platform_node.ts, platform_web.ts). package.json's
 // "imports" says which one is "#platform".
 
-import type { Archive } from './archive.js';
+import type { Archive } from './storage/archive.js';
 
 // Who this device is.
 export interface Login {

@@ -3,10 +3,10 @@ import { createHash, randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 
 import { compileCore } from './core_module.js';
-import { readBlob, writeNewFile } from './files_node.js';
+import { readBlob, writeNewFile } from './files/files_node.js';
 import type { Platform, Socket, SocketListener } from './platform.js';
-import { StoreFolder } from './store_folder.js';
-import { openWebSocket } from './websocket.js';
+import { StoreFolder } from './storage/store_folder.js';
+import { openWebSocket } from './net/websocket.js';
 
 type Sockets = typeof import('ws');
 

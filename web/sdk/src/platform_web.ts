@@ -1,9 +1,9 @@
 // A page: a store is a database of the browser, and its tabs share it.
 import { compileCore } from './core_module.js';
 import type { Platform } from './platform.js';
-import { StoreBrowser } from './store_browser.js';
-import { Tab } from './tabs.js';
-import { openWebSocket } from './websocket.js';
+import { StoreBrowser } from './storage/store_browser.js';
+import { Tab } from './device/tabs.js';
+import { openWebSocket } from './net/websocket.js';
 
 export const platform: Platform = {
   name: 'browser',

@@ -18,12 +18,12 @@ import {
   string,
   typeName,
   type Check,
-} from './checks.js';
+} from './base/checks.js';
 import { ClientFrameSchema, ServerFrameSchema } from './gen/proto/client_pb.js';
-import { groupActions } from './group_info.js';
-import { httpMethods } from './http_request.js';
-import { isWebUrl } from './link_preview.js';
-import { quietPeriod } from './quiet.js';
+import { groupActions } from './groups/group_info.js';
+import { httpMethods } from './net/http_request.js';
+import { isWebUrl } from './previews/link_preview.js';
+import { quietPeriod } from './push/quiet.js';
 
 export const deviceLinkSecondsMax = 600;
 const uint32Max = 2 ** 32 - 1;

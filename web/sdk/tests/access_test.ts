@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Account } from '@chasqui/client';
 
-import { StoreFolder } from '../src/store_folder.js';
+import { StoreFolder } from '../src/storage/store_folder.js';
 import { options } from './bot_fixture.js';
 import { password, Server } from './server.js';
 import { totpCode } from './totp.js';

@@ -6,7 +6,7 @@ import { inspect } from 'node:util';
 
 import * as sdk from '@chasqui/client';
 
-import { within } from '../src/within.js';
+import { within } from '../src/base/within.js';
 import { options } from './bot_fixture.js';
 import { password, Server } from './server.js';
 

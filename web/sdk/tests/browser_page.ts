@@ -148,7 +148,7 @@ async function run(log: (line: string) => void): Promise<void> {
 
   holds(await answersEarlyRequest(), 'a request is answered that arrived while the first tab was opening');
 
-  const { StoreBrowser } = await import('../src/store_browser.js');
+  const { StoreBrowser } = await import('../src/storage/store_browser.js');
   const displaced = await StoreBrowser.open('two');
   const holder = await StoreBrowser.open('two');
   await displaced.append([new Uint8Array([1])], []).then(
@@ -176,7 +176,10 @@ await fetch('/done', { method: 'POST', body: lines.join('\n') });
 
 // The first tab's news shows that it is alive, so the second one does not take over.
 async function answersEarlyRequest(): Promise<boolean> {
-  const [{ Tab }, { StoreBrowser }] = await Promise.all([import('../src/tabs.js'), import('../src/store_browser.js')]);
+  const [{ Tab }, { StoreBrowser }] = await Promise.all([
+    import('../src/device/tabs.js'),
+    import('../src/storage/store_browser.js'),
+  ]);
   const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
   const open = () => StoreBrowser.open('early');
   const holder = {

@@ -11,7 +11,7 @@ import { until } from '../../../tests/harness/node/until.mjs';
 import { type Fault, HttpProxy, type Seen } from '../../../tests/harness/proxy/http_proxy.mjs';
 import { ObjectStore } from '../../../tests/media/object_store.mjs';
 import { Account, type Message } from '../src/index.js';
-import { md5Of } from '../src/md5.js';
+import { md5Of } from '../src/files/md5.js';
 import { Server } from './server.js';
 
 process.env['MINIO'] = execFileSync('../../tests/media/find_minio', { encoding: 'utf8' }).trim();

@@ -7,7 +7,7 @@ import { test, type TestContext } from 'node:test';
 import { Account, type ChasquiError, type Group } from '@chasqui/client';
 
 import type { Settings } from '../../../tests/harness/node/server.mjs';
-import { FactStore } from '../src/fact_store.js';
+import { FactStore } from '../src/accounts/fact_store.js';
 import type { Store } from '../src/platform.js';
 import { backups } from './backups.js';
 import { eventually, folderContains, options } from './bot_fixture.js';

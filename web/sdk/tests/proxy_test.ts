@@ -6,7 +6,7 @@ import { after, before, beforeEach, test } from 'node:test';
 import { Account, type Message, type SharedFile } from '@chasqui/client';
 
 import { HttpProxy } from '../../../tests/harness/proxy/http_proxy.mjs';
-import { parseServers } from '../src/servers.js';
+import { parseServers } from '../src/net/servers.js';
 import { password, Server } from './server.js';
 
 const options = { timeout: 120_000 };

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { ChasquiError } from '../src/error.js';
-import { Backoff, delayMs } from '../src/retry.js';
+import { ChasquiError } from '../src/base/error.js';
+import { Backoff, delayMs } from '../src/net/retry.js';
 
 const options = { timeout: 60_000 };
 

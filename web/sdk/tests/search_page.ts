@@ -1,12 +1,12 @@
 // Runs in Chromium, for browser_test.ts: the search index agrees with the archive, whatever has happened to it.
 import { create, toBinary } from '@bufbuild/protobuf';
 
-import type { Archive } from '../src/archive.js';
-import { result } from '../src/database.js';
+import type { Archive } from '../src/storage/archive.js';
+import { result } from '../src/storage/database.js';
 import { About_Kind, EventSchema, PayloadSchema, type Event } from '../src/gen/proto/client_pb.js';
-import type { SearchQuery } from '../src/news.js';
-import { cursorOf, search } from '../src/search.js';
-import { StoreBrowser } from '../src/store_browser.js';
+import type { SearchQuery } from '../src/device/news.js';
+import { cursorOf, search } from '../src/search/search.js';
+import { StoreBrowser } from '../src/storage/store_browser.js';
 
 interface Item {
   conversation: string;

@@ -2,9 +2,9 @@
 import { create, toBinary } from '@bufbuild/protobuf';
 import { Account, type ChasquiError, type Conversation, type Message } from '@chasqui/client';
 
-import { result } from '../src/database.js';
+import { result } from '../src/storage/database.js';
 import { EventSchema, PayloadSchema } from '../src/gen/proto/client_pb.js';
-import { StoreBrowser } from '../src/store_browser.js';
+import { StoreBrowser } from '../src/storage/store_browser.js';
 
 const password = 'a long password';
 const connections = new Set<IDBDatabase>();

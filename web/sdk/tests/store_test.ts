@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 
-import { JournalFile } from '../src/journal_file.js';
-import { lockFolder } from '../src/lock_file.js';
-import { parseServers } from '../src/servers.js';
+import { JournalFile } from '../src/storage/journal_file.js';
+import { lockFolder } from '../src/storage/lock_file.js';
+import { parseServers } from '../src/net/servers.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'chasqui-store-'));
 after(() => {

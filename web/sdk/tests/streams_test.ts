@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 
-import type { Conversation } from '../src/conversation.js';
-import type { Message } from '../src/message.js';
-import { Streams } from '../src/streams.js';
+import type { Conversation } from '../src/chat/conversation.js';
+import type { Message } from '../src/chat/message.js';
+import { Streams } from '../src/bots/streams.js';
 
 const conversation = { id: 'chat' } as Conversation;
 const person = { id: '7', handle: 'support', name: '' };

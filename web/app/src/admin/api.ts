@@ -1,12 +1,12 @@
 // Calls the HTTP API with the login that the chat has stored in this browser, and tracks whether it is still valid.
 import { signal } from '@preact/signals';
 
-import { result } from '../../../sdk/src/database.js';
-import { asError, ChasquiError, problemOf } from '../../../sdk/src/error.js';
-import { sendRequest, type CallOptions, type HttpRequest } from '../../../sdk/src/http_request.js';
+import { result } from '../../../sdk/src/storage/database.js';
+import { asError, ChasquiError, problemOf } from '../../../sdk/src/base/error.js';
+import { sendRequest, type CallOptions, type HttpRequest } from '../../../sdk/src/net/http_request.js';
 import type { Login } from '../../../sdk/src/platform.js';
-import { Servers } from '../../../sdk/src/servers.js';
-import { authorization } from '../../../sdk/src/uploads.js';
+import { Servers } from '../../../sdk/src/net/servers.js';
+import { authorization } from '../../../sdk/src/files/uploads.js';
 import { errorText } from './format.js';
 import { goToLogin } from './route.js';
 import type { Account, ServerSettings, User } from './types.js';

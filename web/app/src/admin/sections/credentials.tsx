@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { isGroup, otherOf } from '../../../../sdk/src/bytes.js';
+import { isGroup, otherOf } from '../../../../sdk/src/base/bytes.js';
 import { botPath, send, userPath } from '../api.js';
 import { dateTime, issuerName } from '../format.js';
 import type { Account, Device, Page } from '../types.js';

@@ -1,7 +1,7 @@
 // Lists grants by their issuer, and keeps or revokes them (docs/operating/access.md).
 import type { JSX } from 'preact';
 
-import { asError } from '../../../../sdk/src/error.js';
+import { asError } from '../../../../sdk/src/base/error.js';
 import { get, send } from '../api.js';
 import { dateTime, issuerName } from '../format.js';
 import { hrefOf, route } from '../route.js';

@@ -1,0 +1,424 @@
+// A conversation with somebody, or a group (group.ts).
+// Over 400 lines because it is one public class, whose methods share the loaded messages and their remarks.
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
+
+import { attach } from '../files/attach.js';
+import { isGroup, otherOf } from '../base/bytes.js';
+import { ChatControls } from './chat_controls.js';
+import type { Call } from '../calls/call.js';
+import { guard } from '../base/checks.js';
+import { contactContent, placeContent, pollContent, timerContent } from './contents.js';
+import type { Contact, PayloadContent, Place, Poll } from './contents.js';
+import type { ConversationHost, Draft } from './conversation_host.js';
+import { ChasquiError } from '../base/error.js';
+import { About_Kind, AboutSchema, Gate, PayloadSchema, type Event, type Payload } from '../gen/proto/client_pb.js';
+import { clearedUpTo, hiddenUpTo } from './hidden.js';
+import { findUnread, loadPage, numberIn, type HistoryOptions } from './history.js';
+import { encodePreview } from '../previews/link_preview.js';
+import { Message, type SendOptions } from './message.js';
+import type { ConversationState, Sent } from '../device/news.js';
+import type { Parents } from './parents.js';
+import type { Person } from '../people/person.js';
+import { ReceiptTracker } from './receipt_tracker.js';
+import { isCallStep, Remarks } from './remarks.js';
+import type { FileLinks } from '../files/shared_file.js';
+import { conversationMethods } from '../signatures.js';
+import { stripFiles } from '../files/strip_files.js';
+
+declare module './parents.js' {
+  interface Parents {
+    conversation: Conversation;
+  }
+}
+
+const messagesMax = 5_000; // kept; older ones are asked for again
+
+export class Conversation extends ChatControls {
+  readonly account: Parents['account'];
+  // Internal: what the account tells.
+  readonly messages = new Map<number, Message>();
+  readonly receipts = new ReceiptTracker(
+    (number) => this.othersAt(number),
+    (message) => this.host.ticked(message),
+  );
+  readonly #remarks = new Map<number, Remarks>();
+  #otherId: bigint | undefined; // once it was asked for, which is often
+  #last: Message | undefined; // that has a number
+  #lastSent: Message | undefined;
+  #readElsewhere = 0;
+
+  constructor(account: Parents['account'], state: ConversationState) {
+    super(state);
+    this.account = account;
+  }
+
+  protected get host(): ConversationHost {
+    return this.account;
+  }
+  get isGroup(): boolean {
+    return isGroup(this.id);
+  }
+  // The other one; undefined: it is a group.
+  get other(): Person | undefined {
+    return this.isGroup ? undefined : this.host.person(this.#otherUser);
+  }
+  get #otherUser(): bigint {
+    return (this.#otherId ??= otherOf(this.id, this.host.userId));
+  }
+  // The handle of the other one; a group's title.
+  get name(): string {
+    return this.host.person(this.#otherUser).handle;
+  }
+  // The last message, or change of a group, that is loaded and not hidden.
+  get last(): Message | undefined {
+    if (this.#lastSent?.state === 'sending') return this.#lastSent;
+    if (!this.isHidden(this.#last?.number ?? 0)) return this.#last;
+    return this.messages.get(Math.max(...[...this.messages.keys()].filter((number) => !this.isHidden(number))));
+  }
+  // The time of `last`, or of the last hidden message if all are hidden.
+  get lastActivity(): Date | undefined {
+    return (this.last ?? this.#last)?.time;
+  }
+  protected get lastIncludingHidden(): Message | undefined {
+    return this.#last;
+  }
+  get unread(): number {
+    return this.state.unread;
+  }
+  get unreadMentions(): number {
+    return this.state.mentions;
+  }
+  // The highest number that another device of this user is known to have read. It can precede the message itself.
+  get readElsewhere(): number {
+    return this.#readElsewhere;
+  }
+  // Somebody has written whom this user neither answered nor accepted.
+  get isRequest(): boolean {
+    return !this.isGroup && this.state.gate === Gate.REQUEST;
+  }
+  get isBlocked(): boolean {
+    return this.state.gate === Gate.BLOCKED;
+  }
+  // Of a group: one may join it (account.join).
+  get isInvitation(): boolean {
+    return this.state.isInvitation;
+  }
+  toJSON(): object {
+    const { id, name, isGroup, other, unread, isRequest, isBlocked, isInvitation } = this;
+    return { id, name, isGroup, other, unread, isRequest, isBlocked, isInvitation };
+  }
+  /** @internal */
+  [Symbol.for('nodejs.util.inspect.custom')](): object {
+    return this.toJSON();
+  }
+
+  // ---------------------------------------------------------------------------------------------------------- writing
+
+  // The message is there at once, `sending`, and is sent even if the server is away or the program ends.
+  send(text: string, options: SendOptions = {}): Message {
+    const { replyTo, mentions = [], files = [], stripMetadata = false } = options;
+    const seq = numberIn(this.id, replyTo);
+    if (replyTo !== undefined && seq === undefined) {
+      throw new ChasquiError(
+        'FAILED_PRECONDITION',
+        'cannot reply to a message that the server has not accepted: await message.until("accepted") first',
+      );
+    }
+    const payload = create(PayloadSchema, {
+      content: { case: 'text', value: text },
+      linkPreview: encodePreview(options.linkPreview, text, files.length > 0),
+      ...(seq === undefined ? {} : { about: create(AboutSchema, { kind: About_Kind.REPLY, seq: BigInt(seq) }) }),
+    });
+    const handles = mentions.map((who) => (typeof who === 'string' ? who : who.handle));
+    const attached = files.map(attach);
+    return this.#send(payload, { handles, prepareFiles: () => (stripMetadata ? stripFiles(attached) : attached) });
+  }
+  sendLocation(location: Place): Message {
+    return this.#sendContent(placeContent(location));
+  }
+  // An alias of sendLocation(), kept for existing applications.
+  sendPlace(place: Place): Message {
+    return this.sendLocation(place);
+  }
+  sendContact(contact: Contact): Message {
+    return this.#sendContent(contactContent(contact));
+  }
+  sendPoll(poll: Poll): Message {
+    return this.#sendContent(pollContent(poll));
+  }
+  // What was said elsewhere, as it reads now. Files go along, and their bytes do not travel again.
+  forward(message: Message): Message {
+    const { content } = message.payloadNow;
+    const number = numberIn(message.conversation.id, message);
+    if (!message.isForwardable || number === undefined)
+      throw new ChasquiError('FAILED_PRECONDITION', 'cannot forward an unsent, deleted, expired or system message');
+    const linkPreview = encodePreview(message.linkPreview, message.text);
+    const payload = create(PayloadSchema, { content, linkPreview, forwards: message.payload.forwards + 1 });
+    const original = { conversation: message.conversation.id, seq: number };
+    return this.#send(payload, content.case === 'files' ? { original } : {});
+  }
+  // What is sent from now on disappears, for everyone, so long after; 0: it stays.
+  setTimer(seconds: number): Message {
+    return this.#sendContent(timerContent(seconds));
+  }
+  #sendContent(content: PayloadContent): Message {
+    return this.#send(create(PayloadSchema, { content }));
+  }
+  #send(payload: Payload, extras: Partial<Draft> = {}): Message {
+    const message = Message.sending(this, this.host.me, payload);
+    if (!message.isRemark) this.#lastSent = message;
+    this.host.write(message, {
+      payload: toBinary(PayloadSchema, payload),
+      handles: [],
+      prepareFiles: () => [],
+      ...extras,
+    });
+    return message;
+  }
+  // Internal: what is no message of its own. Resolves once it is accepted.
+  async say(payload: Payload): Promise<Message> {
+    return this.#send(payload).until('accepted');
+  }
+
+  // Rings the other user's devices. Unlike a message, it needs a connection. docs/reference/sdk.md shows the rest.
+  call({ video = false }: { video?: boolean } = {}): Promise<Call> {
+    return this.host.startCall(this, video);
+  }
+  typing(isOver = false): Promise<void> {
+    return this.host.ask('type', { conversation: this.id, isOver });
+  }
+  async cancel(message: Message): Promise<boolean> {
+    if (numberIn(this.id, message) !== undefined) return false;
+    if (message.outboxSeq === undefined) await Promise.allSettled([message.storing]);
+    if (message.outboxSeq === undefined) return false;
+    return this.host.ask('giveUp', { conversation: this.id, outboxSeq: message.outboxSeq });
+  }
+
+  // ---------------------------------------------------------------------------------------------------------- reading
+
+  // The last messages before `before`, or of all; or the first ones after `after`. The oldest first. `changes`: of a
+  // group, too. In a page this is what is kept there, also offline. Else reactions, votes and edits are those of
+  // everything that was loaded since: page backwards from the end, and they are whole.
+  async history(options: HistoryOptions = {}): Promise<Message[]> {
+    const { before, after, limit = 50, changes = false } = options;
+    const isUpwards = after !== undefined;
+    let at = numberIn(this.id, isUpwards ? after : before);
+    if (isUpwards) at = Math.max(at ?? 0, clearedUpTo(this.state.hidden));
+    const found: Message[] = [];
+    while (found.length < limit) {
+      const page = await loadPage(this.host, this.id, isUpwards, at, limit);
+      const messages = page.events
+        .map((event) => this.take(event))
+        .filter((message) => message !== undefined)
+        .filter((message) => !this.isHidden(message.number ?? 0) && (changes || message.content.kind !== 'change'));
+      if (!page.isKept) await Promise.all(messages.slice(-limit).map((message) => this.#fetchEdit(message)));
+      if (isUpwards) found.push(...messages);
+      else found.unshift(...messages);
+      at = page.next;
+      if (page.isLast || (!isUpwards && at <= clearedUpTo(this.state.hidden))) break;
+    }
+    if (found.some(({ isLost }) => isLost)) return this.history(options);
+    if (found.some((message) => this.receipts.unread.has(message))) void this.#askMarks();
+    return isUpwards ? found.slice(0, limit) : found.slice(-limit);
+  }
+  // Of what another device has sent nobody tells how far it is, unless it is asked for.
+  async #askMarks(): Promise<void> {
+    const page = await this.host.ask('marks', this.id).catch(() => undefined);
+    for (const { user, deliveredSeq, readSeq } of page?.receipts ?? [])
+      this.onMarks(user, Number(deliveredSeq), Number(readSeq));
+  }
+  // An edit that came later than what was loaded.
+  async #fetchEdit(message: Message): Promise<void> {
+    const seq = this.#editedBy.get(message);
+    this.#editedBy.delete(message);
+    if (seq !== undefined && !message.isEdited) await this.#fetchEvent(seq);
+  }
+  async #fetchEvent(seq: number): Promise<void> {
+    const page = await this.host.ask('history', { conversation: this.id, afterSeq: seq - 1, limit: 1, newest: false });
+    for (const event of page.events) this.take(event);
+  }
+  readonly #editedBy = new WeakMap<Message, number>();
+
+  // What is pinned there, and after how long new messages disappear; 0: they stay.
+  async standing(): Promise<{ pinned: Message[]; timerSeconds: number }> {
+    const asked = { conversation: this.id, afterSeq: 0, limit: 1, newest: true };
+    const { pins, timerS } = await this.host.ask('history', asked);
+    const pinned = await Promise.all(pins.map((seq) => this.history({ before: Number(seq) + 1, limit: 1 })));
+    return {
+      pinned: pinned.flatMap((found, i) => found.filter(({ number }) => number === Number(pins[i]))),
+      timerSeconds: timerS,
+    };
+  }
+
+  // The oldest unread message that is not hidden.
+  async firstUnread(): Promise<Message | undefined> {
+    const numbers = await findUnread(this.host, this.id, this.unread);
+    const first = numbers.findLast((number) => !this.isHidden(number));
+    return first === undefined ? undefined : (await this.history({ before: first + 1, limit: 1 }))[0];
+  }
+  // Up to that message, or all there is.
+  async markRead(message?: Message): Promise<void> {
+    const seq = message ? (numberIn(this.id, message) ?? 0) : this.state.taken;
+    await Promise.all([
+      this.host.ask('markRead', { conversation: this.id, seq, generation: this.host.restores.generation }),
+      this.state.settings?.isMarkedUnread && this.markUnread(false),
+    ]);
+  }
+
+  // ---------------------------------------------------------------------------------------------------- who may write
+
+  // Of a request; writing does the same.
+  accept(): Promise<void> {
+    return this.#setGate(Gate.OPEN);
+  }
+  // The other one cannot tell.
+  block(): Promise<void> {
+    return this.#setGate(Gate.BLOCKED);
+  }
+  unblock(): Promise<void> {
+    return this.#setGate(Gate.REQUEST);
+  }
+  async #setGate(gate: Gate): Promise<void> {
+    if (this.isGroup) throw new ChasquiError('INVALID_ARGUMENT', 'a group cannot be blocked: call group.leave()');
+    // Unblocking a user to whom one has written results in OPEN, not in REQUEST.
+    const result = await this.host.ask('setGate', { conversation: this.id, user: this.#otherUser, gate });
+    this.state = { ...this.state, gate: result ?? gate };
+  }
+
+  // --------------------------------------------------------------------------------------- internal: for the account
+
+  person(user: bigint): Person {
+    return this.host.person(user);
+  }
+  links(number: number): FileLinks {
+    return {
+      link: (hash, direct = false) => this.host.ask('link', { conversation: this.id, seq: number, hash, direct }),
+      core: () => this.host.core,
+    };
+  }
+  async receiptsOf(seq: number): Promise<{ person: Person; delivered?: Date; read?: Date }[]> {
+    const { members } = await this.host.ask('receipts', { conversation: this.id, seq });
+    await this.host.learn(members.map(({ user }) => user));
+    // A receipt can be lost in a failover, and the message's state must not contradict this result.
+    for (const { user, delivered, read } of members) {
+      if (delivered && user !== this.host.userId) this.onMarks(user, seq, read ? seq : 0);
+    }
+    return members.map(({ user, delivered, deliveredMs, read, readMs }) => ({
+      person: this.person(user),
+      ...(delivered ? { delivered: new Date(Number(deliveredMs)) } : {}),
+      ...(read ? { read: new Date(Number(readMs)) } : {}),
+    }));
+  }
+  update({ last = [], marks = [], ...change }: Partial<ConversationState>): void {
+    this.state = { ...this.state, ...change };
+    for (const event of last) this.take(event);
+    for (const { user, deliveredSeq, readSeq } of marks) this.onMarks(user, deliveredSeq, readSeq);
+  }
+
+  // Of an event of any kind: the message or change that it is; undefined if it is about one.
+  take(event: Event): Message | undefined {
+    const seq = Number(event.seq);
+    if (event.withheld) return undefined;
+    const kind = event.about?.kind ?? About_Kind.NOTHING;
+    // The archive copies this flag from the deletion to the deleted message.
+    if (event.byModerator)
+      this.#remarksOf(kind === About_Kind.DELETION ? Number(event.about?.seq) : seq).byModerator = true;
+    if (isCallStep(kind)) this.#remarksOf(Number(event.about?.seq)).callEvents.set(seq, event);
+    if (event.body.case !== 'change' && kind !== About_Kind.NOTHING && kind !== About_Kind.REPLY) {
+      const payload = event.body.case === 'payload' ? fromBinary(PayloadSchema, event.body.value) : undefined;
+      this.#remarksOf(Number(event.about?.seq ?? 0n)).take(seq, event.sender, payload, kind, Number(event.timeMs));
+      return undefined;
+    }
+    // The core reports no rewind for a lost message that it had not received yet.
+    if (this.messages.get(seq)?.isReplacedBy(event)) this.#dropLost([seq]);
+    const known = this.messages.get(seq);
+    known?.complete(event);
+    if (known?.payload.content.case === 'call') this.#remarksOf(seq).callEvents.set(seq, event);
+    if (known) return known;
+    const isMine = event.sender === this.host.userId;
+    const message = Message.of(this, this.person(event.sender), isMine, event, this.#remarksOf(seq));
+    if (message.payload.content.case === 'call') this.#remarksOf(seq).callEvents.set(seq, event);
+    if (event.editedBy !== 0n) this.#editedBy.set(message, Number(event.editedBy));
+    this.#keep(seq, message);
+    return message;
+  }
+  #remarksOf(seq: number): Remarks {
+    const remarks = this.#remarks.get(seq) ?? new Remarks();
+    this.#remarks.set(seq, remarks);
+    return remarks;
+  }
+  #keep(seq: number, message: Message): void {
+    this.messages.set(seq, message);
+    if (seq >= (this.#last?.number ?? 0)) this.#last = message;
+    if (message.isMine && message.state !== 'read' && !message.isRemark) this.receipts.add(message);
+    for (const [oldest, old] of this.messages) {
+      if (this.messages.size <= messagesMax) break;
+      this.messages.delete(oldest);
+      this.#remarks.delete(oldest);
+      this.receipts.unread.delete(old);
+    }
+  }
+
+  // Drops the events above `last`. Returns the numbers of the remaining messages that those events had modified.
+  rewind(last: number): number[] {
+    const { taken, lastSeq = 0, hidden } = this.state;
+    this.update({ taken: Math.min(taken, last), lastSeq: Math.min(lastSeq, last), hidden: hiddenUpTo(hidden, last) });
+    this.receipts.rewind(last);
+    this.#readElsewhere = Math.min(this.#readElsewhere, last);
+    this.#dropLost([...this.#remarks.keys()].filter((seq) => seq > last));
+    return [...this.#remarks].flatMap(([seq, remarks]) => (remarks.rewind(last) && this.messages.has(seq) ? seq : []));
+  }
+  #dropLost(numbers: number[]): void {
+    const lost = numbers.flatMap((seq) => this.messages.get(seq) ?? []);
+    for (const seq of numbers) {
+      this.messages.delete(seq);
+      this.#remarks.delete(seq);
+    }
+    this.#last = this.messages.get(Math.max(...this.messages.keys()));
+    for (const message of lost) this.receipts.onLost(message);
+  }
+
+  accepted(message: Message, seq: number, timeMs: number): void {
+    const { about, content } = message.payload;
+    if (content.case === 'call' || isCallStep(about?.kind)) {
+      const by = { sender: this.host.userId, device: this.host.deviceNumber };
+      this.#remarksOf(Number(about?.seq ?? seq)).takeOwnCallEvent(
+        seq,
+        timeMs || this.host.serverTimeMs,
+        by,
+        message.payload,
+      );
+    }
+    if (message.isRemark && content.case !== 'change') {
+      if (about) this.#remarksOf(Number(about.seq)).take(seq, this.host.userId, message.payload, about.kind, timeMs);
+      message.reach('accepted');
+      return;
+    }
+    message.place(seq, timeMs, this.#remarksOf(seq));
+    if (timeMs === 0) void Promise.allSettled([this.#fetchEvent(seq)]).then(() => message.changed());
+    message.reach('accepted');
+    this.#keep(seq, message);
+  }
+  left(sent: Sent): Message {
+    const message = Message.left(this, this.host.me, sent);
+    if (!message.isRemark) this.#lastSent = message;
+    return message;
+  }
+
+  // How many others are to have a message of that number.
+  protected othersAt(_number: number): bigint[] {
+    return [this.#otherUser];
+  }
+  onMarks(user: bigint, deliveredSeq: number, readSeq: number): void {
+    if (user === this.host.userId) {
+      this.#readElsewhere = Math.max(this.#readElsewhere, readSeq);
+      for (const [number, message] of this.messages) {
+        if (!message.isMine && number <= readSeq) message.reach('read');
+      }
+      return;
+    }
+    this.receipts.onMarks(user, deliveredSeq, readSeq);
+  }
+}
+
+guard(Conversation.prototype, conversationMethods);

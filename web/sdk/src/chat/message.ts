@@ -1,0 +1,452 @@
+// A message, and what becomes of it: ticks, edits, reactions, votes.
+// Over 400 lines because it is one public class, whose methods share private state.
+import { create, fromBinary } from '@bufbuild/protobuf';
+
+import { actOf } from './actions.js';
+import type { FileToSend } from '../files/attach.js';
+import { outcomeOf } from '../calls/call_outcome.js';
+import { guard } from '../base/checks.js';
+import { contentOf, searchTextOf, type Content } from './contents.js';
+import { Emitter } from '../base/emitter.js';
+import { ChasquiError, listenerError, lostError } from '../base/error.js';
+import { About_Kind, AboutSchema, PayloadSchema, type Event, type Payload } from '../gen/proto/client_pb.js';
+import { changedPermissionsOf, type ChangeDetails } from '../groups/group_change.js';
+import { InterruptedError, type Lifetime } from '../base/lifetime.js';
+import { decodePreview, encodePreview, previewAfterEdit, type LinkPreview } from '../previews/link_preview.js';
+import type { ChatChange, Sent } from '../device/news.js';
+import type { Parents } from './parents.js';
+import type { Person } from '../people/person.js';
+import { applyEdit, Remarks } from './remarks.js';
+import type { RestoreLog } from '../restore/restore_log.js';
+import type { FileLinks, SharedFile } from '../files/shared_file.js';
+import { messageMethods } from '../signatures.js';
+
+// sending: written down here. accepted ✓: on the servers' disks for good. delivered ✓✓: on a device of everybody else.
+// read: seen by them. failed: it is not sent, and never will be; `reason` says why. A message of somebody else is
+// delivered, and read once markRead() has passed it.
+export type MessageState = 'sending' | 'accepted' | 'delivered' | 'read' | 'failed';
+
+export interface SendOptions {
+  replyTo?: Message | number;
+  mentions?: (string | Person)[]; // beside those whom the text names by @handle
+  files?: FileToSend[]; // 1 to 10
+  stripMetadata?: boolean; // Removes location metadata. The message fails if a file cannot be cleaned.
+  linkPreview?: LinkPreview | undefined; // of a link in the text; not with `files`
+}
+
+type Conversation = Parents['conversation'];
+
+// The services that a message needs from its conversation. Conversation implements them.
+interface MessageHost {
+  readonly account: { readonly lifetime: Lifetime; readonly restores: RestoreLog; report(error: ChasquiError): void };
+  person(user: bigint): Person;
+  links(number: number): FileLinks;
+  send(text: string, options: SendOptions): Message;
+  say(payload: Payload): Promise<Message>;
+  cancel(message: Message): Promise<boolean>;
+  hide(first: number, last: number): Promise<void>;
+  hasStar(number: number): boolean;
+  changeChat(change: ChatChange): Promise<void>;
+  markRead(message: Message): Promise<void>;
+  receiptsOf(seq: number): Promise<{ person: Person; delivered?: Date; read?: Date }[]>;
+}
+
+export interface Reach {
+  delivered: number; // to so many others
+  read: number; // by so many of them, as far as one may know
+  of: number;
+}
+
+const order: MessageState[] = ['sending', 'accepted', 'delivered', 'read'];
+
+export class Message extends Emitter<{ change: Message; progress: { doneBytes: number; ofBytes: number } }> {
+  readonly conversation: Conversation;
+  readonly from: Person;
+  readonly isMine: boolean;
+  #payload: Payload;
+  #remarks = new Remarks();
+  #state: MessageState;
+  #number: number | undefined;
+  #time = new Date();
+  #hasServerTime = false; // The response to a retried send may lack it.
+  #generation = 0; // of the restore log, when the message got its number
+  #isLost = false;
+  #failure: ChasquiError | undefined;
+  #reach: Reach = { delivered: 0, read: 0, of: 0 };
+  #isErased = false;
+  #hasExpired = false;
+  #recipientIsSuspended = false;
+  #changeFacts: (ChangeDetails & { withdrawsInvitation?: true }) | undefined; // known only from the event
+  #mentionsEveryone = false;
+  #repliedUser = 0n;
+  #expires: Date | undefined;
+  outboxSeq: number | undefined; // internal
+  storing: Promise<void> | undefined; // internal: settles when a message from this run has been written to the store
+  #isAwaited = false;
+
+  private constructor(
+    conversation: Conversation,
+    from: Person,
+    isMine: boolean,
+    payload: Payload,
+    state: MessageState,
+  ) {
+    super(['change', 'progress']);
+    this.conversation = conversation;
+    this.from = from;
+    this.isMine = isMine;
+    this.#payload = payload;
+    this.#state = state;
+  }
+
+  get #host(): MessageHost {
+    return this.conversation;
+  }
+  protected lifetimeOf(): Lifetime {
+    return this.#host.account.lifetime;
+  }
+  protected onListenerError(error: unknown, name: string): void {
+    this.#host.account.report(listenerError(error, name));
+  }
+
+  // Internal, down to progress().
+  // True if the application would notice a failure of this message.
+  get isObserved(): boolean {
+    return this.#isAwaited || this.hasListener('change');
+  }
+  get payload(): Payload {
+    return this.#payload;
+  }
+  // With its last edit.
+  get payloadNow(): Payload {
+    return applyEdit(this.#payload, this.#remarks.edit?.payload);
+  }
+  // An edit, a reaction, a change of a group, ...: it stands by no place of its own.
+  get isRemark(): boolean {
+    const kind = this.#payload.about?.kind ?? About_Kind.NOTHING;
+    return this.#payload.content.case === 'change' || (kind !== About_Kind.NOTHING && kind !== About_Kind.REPLY);
+  }
+  static sending(conversation: Conversation, from: Person, payload: Payload): Message {
+    return new Message(conversation, from, true, payload, 'sending');
+  }
+  static left(conversation: Conversation, from: Person, sent: Sent): Message {
+    const message = new Message(conversation, from, true, fromBinary(PayloadSchema, sent.payload), 'sending');
+    message.outboxSeq = sent.outboxSeq;
+    return message;
+  }
+  static of(conversation: Conversation, from: Person, isMine: boolean, event: Event, remarks: Remarks): Message {
+    const { body } = event;
+    const payload =
+      body.case === 'payload'
+        ? fromBinary(PayloadSchema, body.value)
+        : create(PayloadSchema, body.case === 'change' ? { content: body } : {});
+    const message = new Message(conversation, from, isMine, payload, isMine ? 'accepted' : 'delivered');
+    message.place(Number(event.seq), Number(event.timeMs), remarks);
+    message.#isErased = event.erasedBy !== 0n;
+    message.#hasExpired = event.expired;
+    message.#takeChange(event);
+    message.#mentionsEveryone = event.mentionsEveryone;
+    message.#repliedUser = event.repliedUser;
+    if (event.expiresMs !== 0n) message.#expires = new Date(Number(event.expiresMs));
+    return message;
+  }
+  // As it is sent: with its files, and whom it names.
+  adopt(payload: Uint8Array): void {
+    this.#payload = fromBinary(PayloadSchema, payload);
+  }
+  // Takes what a later copy of the message's event adds: its time, its erasure, or the hashes of its files.
+  complete(event: Event): void {
+    const { body, erasedBy, expired, timeMs, mentionsEveryone } = event;
+    if (!this.#hasServerTime) this.#setTime(Number(timeMs));
+    this.#isErased ||= erasedBy !== 0n;
+    this.#hasExpired ||= expired;
+    if (this.#takeChange(event)) this.changed();
+    if (mentionsEveryone && !this.#mentionsEveryone) {
+      this.#mentionsEveryone = true;
+      this.changed();
+    }
+    if (this.#payload.content.case !== 'files' || body.case !== 'payload') return;
+    if (this.#payload.content.value.attachments.some(({ hash }) => hash.length === 0))
+      this.#payload = fromBinary(PayloadSchema, body.value);
+  }
+  // The server adds to a change of a group, for example who was invited. Returns false if there is nothing to take.
+  #takeChange({ body, withdrawsInvitation, changedPermissions }: Event): boolean {
+    if (body.case !== 'change' || this.#changeFacts) return false;
+    this.#payload = create(PayloadSchema, { content: body });
+    this.#changeFacts = {
+      ...(withdrawsInvitation && { withdrawsInvitation }),
+      ...(changedPermissions && { changedPermissions: changedPermissionsOf(changedPermissions) }),
+    };
+    return true;
+  }
+  place(number: number, timeMs: number, remarks: Remarks): void {
+    this.#number = number;
+    this.#remarks = remarks;
+    this.#generation = this.#host.account.restores.generation;
+    this.#setTime(timeMs);
+  }
+  #setTime(timeMs: number): void {
+    this.#hasServerTime = timeMs !== 0;
+    if (timeMs !== 0) this.#time = new Date(timeMs);
+  }
+  // True if a restored server has given this message's number to `event`.
+  isReplacedBy({ timeMs }: Event): boolean {
+    return this.#hasServerTime && timeMs > this.#time.getTime();
+  }
+  markLost(): void {
+    const { code, message } = lostError(this.#number);
+    this.#isLost = true;
+    this.fail(new InterruptedError(code, message));
+  }
+  expireAt(timeMs: number): void {
+    this.#expires = new Date(timeMs);
+    this.changed();
+  }
+  // Returns whether the retention period has just erased it.
+  eraseIfBefore(cutoffMs: number): boolean {
+    const isDue = this.#hasServerTime && this.#time.getTime() < cutoffMs && !this.isRemark && !this.#hasExpired;
+    this.#hasExpired ||= isDue;
+    return isDue;
+  }
+  markRecipientSuspended(): void {
+    this.#recipientIsSuspended = true;
+  }
+  // False: it is that far already.
+  reach(state: MessageState, reach?: Reach): boolean {
+    const isNews = order.indexOf(state) > order.indexOf(this.#state);
+    const counts = reach && (reach.delivered !== this.#reach.delivered || reach.read !== this.#reach.read);
+    if (this.#state === 'failed' || !(isNews || counts)) return false;
+    if (isNews) this.#state = state;
+    if (reach) this.#reach = reach;
+    this.changed();
+    return true;
+  }
+  fail(why: ChasquiError): void {
+    this.#state = 'failed';
+    this.#failure = why.during(actOf(this.#payload));
+    this.changed();
+  }
+  changed(): void {
+    void this.emit('change', this);
+  }
+  progress(doneBytes: number, ofBytes: number): void {
+    void this.emit('progress', { doneBytes, ofBytes });
+  }
+
+  // Unique across conversations and server restores, and the same on every device. Undefined until the server has
+  // reported the message's number and time.
+  get id(): string | undefined {
+    return this.#hasServerTime ? [this.conversation.id, this.#number, this.#time.getTime()].join(':') : undefined;
+  }
+  // True if the server was restored from a backup that lacks this message. Another message may now have its number.
+  get isLost(): boolean {
+    const { restores } = this.#host.account;
+    return this.#isLost || (this.#number ?? 0) > restores.lastValid(this.conversation.id, this.#generation);
+  }
+  // Its place in the conversation, from 1 on; undefined until it is accepted.
+  get number(): number | undefined {
+    return this.#number;
+  }
+  // When the server took it; until then, when it was written.
+  get time(): Date {
+    return this.#time;
+  }
+  get state(): MessageState {
+    return this.#state;
+  }
+  get reason(): string {
+    return this.#failure?.message ?? '';
+  }
+  get failure(): ChasquiError | undefined {
+    return this.#failure;
+  }
+  // How many others have it: of a message of one's own.
+  get reached(): Readonly<Reach> {
+    return this.#reach;
+  }
+  // True if the other user was suspended when the server accepted this message. Only the sending run knows it.
+  get recipientIsSuspended(): boolean {
+    return this.#recipientIsSuspended;
+  }
+  get disappears(): Date | undefined {
+    return this.#expires;
+  }
+
+  // What it says now.
+  get content(): Content {
+    if (this.#remarks.byModerator) return { kind: 'deleted', byModerator: true };
+    if (this.#isErased || this.#remarks.erasedBy !== 0) return { kind: 'deleted' };
+    const isDue = this.#expires && this.#expires.getTime() <= this.conversation.account.serverTimeMs;
+    if (this.#hasExpired || isDue) return { kind: 'expired' };
+    const content = contentOf(this.payloadNow, this.#host.links(this.#number ?? 0), (user) => this.#host.person(user));
+    if (content.kind === 'call') return { ...content, ...this.#callSummary() };
+    return content.kind === 'change' ? { ...content, ...this.#changeFacts } : content;
+  }
+  #callSummary(): Partial<Extract<Content, { kind: 'call' }>> {
+    const events = [...this.#remarks.callEvents].sort(([a], [b]) => a - b).map(([, event]) => event);
+    const summary = this.conversation.account.core.ask({ case: 'call', value: { events } });
+    const [code = 0, isAnswered, durationSeconds = 0] = summary.split(' ').map(Number);
+    const outcome = outcomeOf(code);
+    return { isAnswered: isAnswered === 1, ...(outcome && { outcome, durationSeconds }) };
+  }
+  // Of a text, an edit, or the caption of files; else "".
+  get text(): string {
+    const { content } = this;
+    return content.kind === 'text' || content.kind === 'files' ? content.text : '';
+  }
+  // The attachments, or an empty array.
+  get files(): SharedFile[] {
+    const { content } = this;
+    return content.kind === 'files' ? content.files : [];
+  }
+  // The text that Account.search() matches, which includes file names and poll options.
+  get searchText(): string {
+    return ['deleted', 'expired'].includes(this.content.kind) ? '' : searchTextOf(this.payloadNow);
+  }
+  get linkPreview(): LinkPreview | undefined {
+    return decodePreview(this.payloadNow, this.text);
+  }
+  get isStarred(): boolean {
+    return this.#host.hasStar(this.#number ?? 0) && !this.isLost && !['deleted', 'expired'].includes(this.content.kind);
+  }
+  // The server's time of the latest edit, if there is one and its time is known.
+  get editTime(): Date | undefined {
+    const timeMs = this.#remarks.edit?.timeMs;
+    return timeMs ? new Date(timeMs) : undefined;
+  }
+  get isEdited(): boolean {
+    return this.#remarks.edit !== undefined;
+  }
+  // How often it has gone on from one conversation to another; 0: it was written here.
+  get forwards(): number {
+    return this.#payload.forwards;
+  }
+  // The number of the message that this one answers.
+  get replyTo(): number | undefined {
+    const { about } = this.#payload;
+    return about?.kind === About_Kind.REPLY ? Number(about.seq) : undefined;
+  }
+  // Whom it names: their ids.
+  get mentions(): string[] {
+    return this.payloadNow.mentions.map(String);
+  }
+  // True if the server has counted it as a mention of all members of the group.
+  get mentionsEveryone(): boolean {
+    return this.#mentionsEveryone;
+  }
+  // True if it counts as a mention of this user: by name, by @everyone, or as a reply to one of their messages. An edit
+  // does not change that.
+  get mentionsMe(): boolean {
+    const me = this.conversation.account.userId;
+    return !this.isMine && (this.#mentionsEveryone || this.#repliedUser === me || this.#payload.mentions.includes(me));
+  }
+  get reactions(): { from: Person; text: string }[] {
+    return this.#remarks.reactions.map(([user, text]) => ({ from: this.#host.person(user), text }));
+  }
+  // Of a poll: who chose which options, from 0 on.
+  get votes(): { from: Person; options: number[] }[] {
+    return this.#remarks.votes.map(([user, options]) => ({ from: this.#host.person(user), options }));
+  }
+
+  // Accepted, and something that can be said elsewhere, too.
+  get isForwardable(): boolean {
+    const kinds: Content['kind'][] = ['text', 'files', 'place', 'contact', 'poll'];
+    return this.#number !== undefined && !this.isLost && kinds.includes(this.content.kind);
+  }
+
+  toJSON(): object {
+    const { id, number, time, from, isMine, state, text, content, replyTo, isEdited, reactions, votes, failure } = this;
+    const files = this.files.map(({ id, name, type, sizeBytes }) => ({ id, name, type, sizeBytes }));
+    const envelope = { id, conversation: this.conversation.id, number, time, from, isMine, state };
+    return { ...envelope, ...content, text, files, replyTo, isEdited, reactions, votes, failure };
+  }
+  /** @internal */
+  [Symbol.for('nodejs.util.inspect.custom')](): object {
+    return this.toJSON();
+  }
+
+  // Resolves once the message has reached `state`. Rejects if it fails, or if the account is closed or ends first.
+  // 'stored' means that the message and its files are in this device's store, so that they survive a crash.
+  async until(state: 'stored' | 'accepted' | 'delivered' | 'read'): Promise<this> {
+    if (state === 'stored') {
+      this.#isAwaited = true;
+      await Promise.resolve(this.storing).finally(() => (this.#isAwaited = false));
+      return this;
+    }
+    const isSettled = (): boolean => this.#state === 'failed' || order.indexOf(this.#state) >= order.indexOf(state);
+    if (!isSettled()) await this.once('change', isSettled);
+    if (this.#failure) throw this.#failure;
+    return this;
+  }
+
+  reply(text: string, options: Omit<SendOptions, 'replyTo'> = {}): Message {
+    return this.#host.send(text, { ...options, replyTo: this });
+  }
+  // The following resolve once the server has taken them, and reject if it does not.
+  // By default, an edit keeps the link preview if the new text has the same link. Pass null to remove it.
+  async edit(text: string, options: { linkPreview?: LinkPreview | null | undefined } = {}): Promise<void> {
+    if (this.#number === undefined) await this.until('accepted'); // The edit repeats the hashes of the attachments.
+    const edit = create(PayloadSchema, { content: { case: 'text', value: text } });
+    const { linkPreview: preview = previewAfterEdit(this.linkPreview, text) } = options;
+    const linkPreview = encodePreview(preview, text, this.files.length > 0);
+    await this.#say(About_Kind.EDIT, { content: applyEdit(this.payloadNow, edit).content, linkPreview });
+  }
+  // For everyone.
+  delete(): Promise<void> {
+    return this.#say(About_Kind.DELETION);
+  }
+  // "" takes it back.
+  react(emoji: string): Promise<void> {
+    return this.#say(About_Kind.REACTION, emoji === '' ? {} : { content: { case: 'text', value: emoji } });
+  }
+  pin(): Promise<void> {
+    return this.#say(About_Kind.PIN);
+  }
+  unpin(): Promise<void> {
+    return this.#say(About_Kind.UNPIN);
+  }
+  // The options chosen, from 0 on; none takes the vote back.
+  vote(...options: number[]): Promise<void> {
+    return this.#say(About_Kind.VOTE, { votes: [...new Set(options)].sort((a, b) => a - b) });
+  }
+  // From oneself alone, on all devices.
+  hide(): Promise<void> {
+    const number = this.#placed();
+    return this.#host.hide(number, number);
+  }
+  // Stars are private, and sync like the other settings of a chat (chat_controls.ts).
+  star(): Promise<void> {
+    return this.#host.changeChat({ star: [BigInt(this.#placed())] });
+  }
+  unstar(): Promise<void> {
+    return this.#host.changeChat({ unstar: [BigInt(this.#placed())] });
+  }
+  markRead(): Promise<void> {
+    return this.#host.markRead(this);
+  }
+  // Who has it, and who has read it since when.
+  receipts(): Promise<{ person: Person; delivered?: Date; read?: Date }[]> {
+    return this.#host.receiptsOf(this.#placed());
+  }
+  // Gives up a message whose files are still on their way. False: it is too late, or has none.
+  cancel(): Promise<boolean> {
+    return this.#host.cancel(this);
+  }
+
+  #placed(): number {
+    if (this.isLost) throw lostError(this.#number);
+    if (this.#number === undefined)
+      throw new ChasquiError(
+        'FAILED_PRECONDITION',
+        'the server has not accepted this message: await message.until("accepted") first',
+      );
+    return this.#number;
+  }
+  async #say(kind: About_Kind, said: Partial<Pick<Payload, 'content' | 'votes' | 'linkPreview'>> = {}): Promise<void> {
+    if (this.#number === undefined) await this.until('accepted');
+    const about = create(AboutSchema, { kind, seq: BigInt(this.#placed()) });
+    await this.#host.say(create(PayloadSchema, { ...said, about }));
+  }
+}
+
+guard(Message.prototype, messageMethods);

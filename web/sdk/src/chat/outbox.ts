@@ -1,0 +1,114 @@
+// Tracks the Message objects that are being sent, from send() until the server responds. outgoing.ts stores them.
+import { toHex } from '../base/bytes.js';
+import type { Conversation } from './conversation.js';
+import type { ConversationHost, Draft } from './conversation_host.js';
+import { asError, type ChasquiError } from '../base/error.js';
+import type { Message } from './message.js';
+import type { Place, Sent } from '../device/news.js';
+import { keyOf } from '../device/outgoing.js';
+
+const flushPollMs = 10;
+
+interface Observer {
+  onChanged(): void; // `messages` has changed.
+  // Returns the error of the stored refusal with this ID, if there is one.
+  find(id: string): ChasquiError | undefined;
+  onFailed(message: Message, why: ChasquiError): void;
+}
+
+export class Outbox {
+  readonly #host: ConversationHost;
+  readonly #observer: Observer;
+  readonly #unqueued = new Map<string, Message>(); // by idempotency key, until the device has queued them
+  readonly #queued = new Map<string, Message>(); // by keyOf()
+  readonly #storing = new Set<Promise<void>>();
+  readonly #turns = new WeakMap<Conversation, Promise<unknown>>();
+
+  constructor(host: ConversationHost, observer: Observer) {
+    this.#host = host;
+    this.#observer = observer;
+  }
+
+  get messages(): Message[] {
+    return [...this.#queued.values(), ...this.#unqueued.values()];
+  }
+  get(place: Place): Message | undefined {
+    return this.#queued.get(keyOf(place));
+  }
+  remove(place: Place): Message | undefined {
+    const message = this.get(place);
+    this.#queued.delete(keyOf(place));
+    this.#observer.onChanged();
+    return message;
+  }
+
+  // Passes a conversation's messages to the device in the order of the calls, even if their files take a while.
+  write(message: Message, { prepareFiles, ...draft }: Draft): void {
+    const { conversation } = message;
+    const { generation } = this.#host.restores;
+    const key = toHex(this.#host.random(16));
+    this.#unqueued.set(key, message);
+    this.#observer.onChanged();
+    const prepared = Promise.resolve(this.#turns.get(conversation)).then(prepareFiles);
+    const storing = prepared
+      .then((files) => this.#host.ask('send', { ...draft, files, conversation: conversation.id, key, generation }))
+      .then(async (place) => {
+        // A tab that has closed since then queued the message. It is either still in the outbox or has been sent.
+        if (this.#unqueued.has(key)) await this.#host.refresh();
+        if (this.#unqueued.delete(key)) this.#settle(message, keyOf(place));
+      })
+      .catch((error: unknown) => {
+        this.#unqueued.delete(key);
+        this.remove({ conversation: conversation.id, outboxSeq: message.outboxSeq ?? 0 });
+        this.#observer.onFailed(message, asError(error));
+        throw error;
+      });
+    this.#turns.set(
+      conversation,
+      Promise.allSettled([prepared]).then(() => undefined),
+    );
+    this.#storing.add((message.storing = storing));
+    void Promise.allSettled([storing]).then(() => this.#storing.delete(storing));
+  }
+
+  // Records that the device has queued `sent`. Returns a new Message if it comes from another tab or an earlier run.
+  onQueued(conversation: Conversation, sent: Sent): Message | undefined {
+    if (this.get(sent)) return undefined;
+    const message = this.#unqueued.get(sent.key) ?? conversation.left(sent);
+    this.#queued.set(keyOf(sent), message);
+    this.#observer.onChanged();
+    if (!this.#unqueued.delete(sent.key)) return message;
+    message.outboxSeq = sent.outboxSeq;
+    message.adopt(sent.payload);
+    message.changed();
+    return undefined;
+  }
+  // After a takeover by another tab, a message that is no longer queued was sent by the previous tab.
+  onMoved(stillQueued: Place[]): void {
+    const keys = new Set(stillQueued.map(keyOf));
+    for (const [key, message] of this.#queued) {
+      if (keys.has(key)) continue;
+      this.#queued.delete(key);
+      this.#settle(message, key);
+    }
+  }
+  // Another tab has received the response to this message.
+  #settle(message: Message, id: string): void {
+    this.#observer.onChanged();
+    const refusal = this.#observer.find(id);
+    if (refusal) this.#observer.onFailed(message, refusal);
+    else message.reach('accepted');
+  }
+
+  // Resolves once each message that was written before this call is on disk or has failed.
+  async stored(): Promise<void> {
+    await Promise.allSettled(this.#storing);
+  }
+  // Resolves once the outbox is empty and `isBusy` is false, the account has ended, or `timeoutMs` has passed.
+  async flush(timeoutMs: number, isBusy: () => boolean): Promise<void> {
+    const deadlineMs = performance.now() + timeoutMs;
+    const isPending = (): boolean => this.#queued.size + this.#unqueued.size > 0 || isBusy();
+    while (isPending() && !this.#host.lifetime.isOver && performance.now() < deadlineMs)
+      await new Promise((resolve) => setTimeout(resolve, flushPollMs));
+  }
+}

@@ -1,0 +1,321 @@
+// What a device has sent and heard no answer to: messages, in their order, and the files that they wait for.
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
+
+import { actionOf, actOf, isRefused } from '../chat/actions.js';
+import { fromHex, idBytes, toHex } from '../base/bytes.js';
+import type { Core } from './core.js';
+import { asError, ChasquiError, codeName, lostError } from '../base/error.js';
+import {
+  About_Kind,
+  AttachmentSchema,
+  Code,
+  FilesSchema,
+  PayloadSchema,
+  type Attachment,
+  type Payload,
+} from '../gen/proto/client_pb.js';
+import type { FileWanted, Sent as SentBytes } from '../gen/web/core/web_pb.js';
+import type { Names } from '../people/names.js';
+import type { Attached, News, Operations, Original, Place, Sent, StoredRefusal } from './news.js';
+import { sourceOf, type FileSource, type Login, type Store } from '../platform.js';
+import { detachFromLost, type RestoreLog } from '../restore/restore_log.js';
+import type { Transport } from './transport.js';
+import { Uploads, type Progress } from '../files/uploads.js';
+import { within } from '../base/within.js';
+
+const namesWaitMs = 2_000; // for people who are mentioned by a handle that is not known here
+const saidMax = 1_000;
+const copied = 'copy '; // a reference of a file that a message elsewhere names: then CONVERSATION/SEQ/HASH
+
+type Message = Parameters<Operations['send']>[0];
+
+// Also the ID of the message's refusal.
+export function keyOf(place: Place): string {
+  return `${place.conversation}/${String(place.outboxSeq)}`;
+}
+
+// Its hash is known to the message once the file is there, too.
+function copiesOf({ content }: Payload, { conversation, seq }: Original): string[] {
+  if (content.case !== 'files') return [];
+  return content.value.attachments.map((attachment) => {
+    const reference = `${copied}${conversation}/${String(seq)}/${toHex(attachment.hash)}`;
+    attachment.hash = new Uint8Array();
+    return reference;
+  });
+}
+
+export interface Owner {
+  core: Core;
+  store: Store;
+  transport: Transport;
+  names: Names;
+  restores: RestoreLog;
+  login: () => Login;
+  tell: (news: News) => void;
+  history: Operations['history'];
+  refuse: (refusal: Omit<StoredRefusal, 'timeMs'>) => void;
+}
+
+export class Outgoing {
+  readonly #owner: Owner;
+  readonly #uploads: Uploads;
+  readonly #sending = new Map<string, Sent & { references: string[] }>();
+  readonly #said: Map<string, Place>; // by key, the last ones
+  readonly #bringing = new Map<string, { stop: AbortController; done: Promise<void> }>();
+  readonly #closing = new AbortController();
+  #turn: Promise<unknown> = Promise.resolve(); // one after the other: what is written first is first
+
+  constructor(owner: Owner) {
+    this.#owner = owner;
+    this.#uploads = new Uploads(owner.core, owner.store);
+    this.#said = new Map(owner.store.said.map((said) => [said.key, said]));
+  }
+
+  // What earlier lives have left.
+  async load(): Promise<void> {
+    const { store, transport } = this.#owner;
+    const keys = new Map(store.said.map((said) => [keyOf(said), said.key]));
+    for (const { conversation, outboxSeq, payload, references } of transport.call({ case: 'leftOver', value: {} })
+      .leftOver) {
+      const place = { conversation: toHex(conversation), outboxSeq: Number(outboxSeq) };
+      const key = keys.get(keyOf(place)) ?? keyOf(place);
+      this.#sending.set(keyOf(place), { ...place, key, payload, references });
+    }
+    const needed = this.#references();
+    await store.forgetFiles((reference) => needed.has(reference));
+  }
+  get all(): Sent[] {
+    return [...this.#sending.values()];
+  }
+  stopUploads(): void {
+    this.#closing.abort();
+    for (const { stop } of this.#bringing.values()) stop.abort();
+  }
+  async close(): Promise<void> {
+    this.stopUploads();
+    await Promise.allSettled([...this.#bringing.values()].map(({ done }) => done));
+    await this.#turn.catch(() => undefined);
+  }
+
+  // Resolves once it is on disk here. The same key twice is one message.
+  async send(message: Message): Promise<Place> {
+    const sent = this.#turn.catch(() => undefined).then(() => this.#sendNow(message));
+    this.#turn = sent;
+    const place = await sent;
+    await this.#owner.transport.persisted();
+    return place;
+  }
+  async #sendNow({ conversation, key, payload, handles, files, original, generation }: Message): Promise<Place> {
+    const before = this.#said.get(key);
+    if (before) return before;
+    const said = fromBinary(PayloadSchema, payload);
+    if (handles.length > 0) said.mentions = await this.#mentioned(handles);
+    const references = original ? copiesOf(said, original) : [];
+    let number: bigint;
+    try {
+      if (files.length > 0) await this.#attach(said, files, references);
+      const lastValid = this.#owner.restores.lastValid(conversation, generation);
+      detachFromLost(said, lastValid);
+      if (said.about && said.about.seq > lastValid) throw lostError(said.about.seq);
+      const value = { conversation: idBytes(conversation), payload: said, references };
+      ({ number } = this.#owner.transport.call({ case: 'send', value }));
+    } catch (error) {
+      await this.#deleteFiles(references);
+      throw error;
+    }
+    const place = { conversation, outboxSeq: Number(number) };
+    const sent = { ...place, key, payload: toBinary(PayloadSchema, said) };
+    this.#sending.set(keyOf(place), { ...sent, references });
+    this.#remember(key, place);
+    this.#owner.tell({ kind: 'sent', ...sent });
+    return place;
+  }
+  #remember(key: string, place: Place): void {
+    for (const oldest of this.#said.keys()) {
+      if (this.#said.size < saidMax) break;
+      this.#said.delete(oldest);
+    }
+    this.#said.set(key, place);
+    this.#owner.transport.remember({ key, ...place });
+  }
+  async #mentioned(handles: string[]): Promise<bigint[]> {
+    const { names } = this.#owner;
+    const users = handles.map((handle) =>
+      within(
+        namesWaitMs,
+        names.user(handle).catch(() => undefined),
+      ),
+    );
+    return [...new Set((await Promise.all(users)).filter((user) => user !== undefined))];
+  }
+  // Adds each file to `references` as soon as it is stored, so that the caller can delete it after a failure.
+  async #attach(payload: Payload, files: Attached[], references: string[]): Promise<void> {
+    const { store } = this.#owner;
+    const attachments: Attachment[] = [];
+    for (const { file, ...details } of files) {
+      const reference = await store.keepFile(file);
+      references.push(reference);
+      const source = await store.openFile(reference);
+      await source.close();
+      attachments.push(create(AttachmentSchema, { ...details, sizeBytes: BigInt(source.sizeBytes) }));
+    }
+    const caption = payload.content.case === 'text' ? payload.content.value : '';
+    payload.content = { case: 'files', value: create(FilesSchema, { attachments, caption }) };
+  }
+  // A file that cannot be deleted now is deleted by load() in the next run.
+  async #deleteFiles(references: string[]): Promise<void> {
+    if (references.length === 0) return;
+    await this.#owner.store.forgetFiles((reference) => !references.includes(reference)).catch(() => undefined);
+  }
+
+  // Mirrors what the core does to its queued messages after a restore.
+  rewind(conversation: string, last: number): void {
+    for (const sent of this.all.filter((one) => one.conversation === conversation)) {
+      const payload = fromBinary(PayloadSchema, sent.payload);
+      if (detachFromLost(payload, last)) sent.payload = toBinary(PayloadSchema, payload);
+    }
+  }
+  // Mirrors the mentions that the core adds for the @handles in a queued message's text.
+  addMentions(place: Place, users: bigint[]): void {
+    const sent = this.#sending.get(keyOf(place));
+    if (!sent) return;
+    const payload = fromBinary(PayloadSchema, sent.payload);
+    payload.mentions = [...new Set([...payload.mentions, ...users])];
+    sent.payload = toBinary(PayloadSchema, payload);
+  }
+  giveUp(place: Place): boolean {
+    const message = { conversation: idBytes(place.conversation), outboxSeq: BigInt(place.outboxSeq) };
+    const { isDone } = this.#owner.transport.call({ case: 'giveUp', value: message });
+    if (isDone) this.#bringing.get(keyOf(place))?.stop.abort();
+    return isDone;
+  }
+
+  // ----------------------------------------------------------------------------------------------------------- answers
+
+  // Returns what it said, if that is known.
+  accepted(place: Place, seq: number, timeMs: number, recipientIsSuspended: boolean): Payload | undefined {
+    const payload = this.#forget(place);
+    const hasAdditions = payload && (payload.content.case === 'files' || payload.mentions.length > 0);
+    const completed = hasAdditions ? { payload: toBinary(PayloadSchema, payload) } : {};
+    this.#owner.tell({ kind: 'accepted', ...place, seq, timeMs, recipientIsSuspended, ...completed });
+    return payload;
+  }
+  refused(
+    { conversation, outboxSeq, recipientIsDeleted }: SentBytes,
+    status: { code: Code; message: string } | undefined,
+  ): void {
+    const place = { conversation: toHex(conversation), outboxSeq: Number(outboxSeq) };
+    const { code, message } = status ?? { code: Code.UNKNOWN, message: '' };
+    const payload = this.#forget(place) ?? create(PayloadSchema);
+    const { kind, seq } = payload.about ?? { kind: About_Kind.NOTHING, seq: 0n };
+    const reason =
+      this.#owner.core.ask({ case: 'refusal', value: { code, message, about: { kind, seq } } }) || codeName(code);
+    if (isRefused(actOf(payload), codeName(code))) {
+      const error = { code: codeName(code), message: reason };
+      if (recipientIsDeleted) Object.assign(error, { reason: 'ACCOUNT_DELETED' });
+      this.#owner.refuse({ id: keyOf(place), conversation: place.conversation, ...actionOf(payload), error });
+    }
+    this.#owner.tell({ kind: 'refused', ...place, code: codeName(code), reason, recipientIsDeleted });
+    this.#owner.transport.compact(); // The journal must not keep a text that the user may now discard.
+  }
+  #forget(place: Place): Payload | undefined {
+    const sent = this.#sending.get(keyOf(place));
+    this.#sending.delete(keyOf(place));
+    if (sent) void this.#deleteFiles(sent.references);
+    return sent && fromBinary(PayloadSchema, sent.payload);
+  }
+  #references(): Set<string> {
+    return new Set([...this.#sending.values()].flatMap(({ references }) => references));
+  }
+
+  // ------------------------------------------------------------------------------------------------------------- files
+
+  bring(file: FileWanted): void {
+    if (this.#closing.signal.aborted) return;
+    const place = { conversation: toHex(file.conversation), outboxSeq: Number(file.outboxSeq) };
+    const stop = new AbortController();
+    const done = this.#bring(file, place, stop.signal).finally(() => {
+      if (this.#bringing.get(keyOf(place))?.stop === stop) this.#bringing.delete(keyOf(place));
+    });
+    this.#bringing.set(keyOf(place), { stop, done });
+  }
+  async #bring(file: FileWanted, place: Place, signal: AbortSignal): Promise<void> {
+    const { transport, tell } = this.#owner;
+    const end = (answer: { attachment?: Attachment; status?: { code: Code; message: string } }): void => {
+      if (answer.attachment) this.#recordUpload(place, file.place, answer.attachment);
+      if (!signal.aborted) transport.tell({ case: 'fileBrought', value: { file, ...answer } });
+    };
+    const progress = (doneBytes: number, ofBytes: number): void => {
+      tell({ kind: 'progress', ...place, place: file.place, doneBytes, ofBytes });
+    };
+    try {
+      const attachment = file.attachment ?? create(AttachmentSchema);
+      const isCopy = file.reference.startsWith(copied);
+      end({
+        attachment: await (isCopy
+          ? this.#copy(file, attachment, signal)
+          : this.#upload(file, attachment, progress, signal)),
+      });
+    } catch (thrown) {
+      const { code, message, reason } = asError(thrown);
+      if (reason === 'LOGIN_EXPIRED') return; // The session ends too, and the upload resumes after the next login.
+      end({ status: { code: Code[code], message } });
+    }
+  }
+  #recordUpload(place: Place, index: number, attachment: Attachment): void {
+    const sent = this.#sending.get(keyOf(place));
+    if (!sent) return;
+    const payload = fromBinary(PayloadSchema, sent.payload);
+    if (payload.content.case === 'files') payload.content.value.attachments[index] = attachment;
+    sent.payload = toBinary(PayloadSchema, payload);
+  }
+  async #upload(
+    { reference, conversation }: FileWanted,
+    attachment: Attachment,
+    progress: Progress,
+    signal: AbortSignal,
+  ): Promise<Attachment> {
+    const source = await this.#owner.store.openFile(reference);
+    try {
+      const hash = await this.#bringBytes(conversation, source, progress, signal);
+      return Object.assign(attachment, { hash, sizeBytes: BigInt(source.sizeBytes) });
+    } finally {
+      await source.close();
+    }
+  }
+  #bringBytes(
+    conversation: Uint8Array,
+    source: FileSource,
+    progress: Progress,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const { transport, login } = this.#owner;
+    return this.#uploads.bring(transport.servers, login(), conversation, source, progress, signal);
+  }
+  // Who has sent the original in this life does not know yet by what its files are found.
+  async #copy(
+    { reference, conversation, place }: FileWanted,
+    attachment: Attachment,
+    signal: AbortSignal,
+  ): Promise<Attachment> {
+    const { transport, login } = this.#owner;
+    const [from = '', seq = '', known = ''] = reference.slice(copied.length).split('/');
+    const hash = known || toHex(await this.#hashOf(from, Number(seq), place));
+    await this.#uploads.copy(transport.servers.current, login(), conversation, `${from}/${seq}/${hash}`, signal);
+    return Object.assign(attachment, { hash: fromHex(hash) });
+  }
+
+  async #hashOf(conversation: string, seq: number, place: number): Promise<Uint8Array> {
+    const page = await this.#owner.history({ conversation, afterSeq: seq - 1, limit: 1, newest: false });
+    const body = page.events[0]?.body;
+    const { content } = body?.case === 'payload' ? fromBinary(PayloadSchema, body.value) : {};
+    const hash = content?.case === 'files' ? content.value.attachments[place]?.hash : undefined;
+    if (!hash) throw new ChasquiError('NOT_FOUND', 'cannot forward the file: the original message was deleted');
+    return hash;
+  }
+
+  // For what no message names.
+  bringAlone(conversation: string, file: Blob): Promise<Uint8Array> {
+    return this.#bringBytes(idBytes(conversation), sourceOf(file), () => undefined, this.#closing.signal);
+  }
+}

@@ -1,0 +1,64 @@
+// Files as an application gives them, on their way into a message.
+import { ChasquiError } from '../base/error.js';
+import type { Attached } from '../device/news.js';
+
+export interface FileDetails {
+  data: Blob | Uint8Array | string; // a string is a path, in Node
+  name?: string;
+  type?: string; // e.g. "image/jpeg"
+  width?: number; // in pixels
+  height?: number;
+  durationMs?: number;
+  preview?: Uint8Array; // a small picture, of all files together at most 32 KiB
+}
+export type FileToSend = Blob | Uint8Array | string | FileDetails;
+
+const types: Record<string, string> = {
+  jpg: 'image/jpeg',
+  jpeg: 'image/jpeg',
+  png: 'image/png',
+  gif: 'image/gif',
+  webp: 'image/webp',
+  avif: 'image/avif',
+  heic: 'image/heic',
+  mp4: 'video/mp4',
+  mov: 'video/quicktime',
+  webm: 'video/webm',
+  mp3: 'audio/mpeg',
+  ogg: 'audio/ogg',
+  opus: 'audio/ogg',
+  m4a: 'audio/mp4',
+  wav: 'audio/wav',
+  pdf: 'application/pdf',
+  txt: 'text/plain',
+};
+
+function isDetails(file: FileToSend): file is FileDetails {
+  return typeof file === 'object' && 'data' in file;
+}
+
+export function attach(given: FileToSend): Attached {
+  const details: FileDetails = isDetails(given) ? given : { data: given };
+  const { data } = details;
+  if (typeof data === 'string' && typeof window !== 'undefined') {
+    throw new ChasquiError('INVALID_ARGUMENT', 'file paths are not supported in a browser: pass a File or a Blob');
+  }
+  const own =
+    typeof data === 'string'
+      ? data.replace(/^.*[\\/]/, '')
+      : typeof File !== 'undefined' && data instanceof File
+        ? data.name
+        : '';
+  const name = details.name ?? (own || 'file');
+  const extension = name.slice(name.lastIndexOf('.') + 1).toLowerCase();
+  const guess = (Object.hasOwn(types, extension) && types[extension]) || 'application/octet-stream';
+  return {
+    file: ArrayBuffer.isView(data) ? new Blob([data as Uint8Array<ArrayBuffer>]) : data,
+    name,
+    type: details.type ?? ((data instanceof Blob && data.type) || guess),
+    width: Math.round(details.width ?? 0),
+    height: Math.round(details.height ?? 0),
+    durationMs: Math.round(details.durationMs ?? 0),
+    preview: details.preview ?? new Uint8Array(),
+  };
+}

@@ -1,0 +1,302 @@
+// A group: who is in it, what they may do, and how people get in. Each change is an event of the conversation; what is
+// asked for here resolves once the server has taken it, and rejects if it does not.
+import { create, fromBinary, type MessageInitShape } from '@bufbuild/protobuf';
+
+import { fromHex, idBytes, toHex } from '../base/bytes.js';
+import { guard } from '../base/checks.js';
+import { pictureId } from '../chat/contents.js';
+import { Conversation } from '../chat/conversation.js';
+import { download } from '../files/download.js';
+import { ChasquiError } from '../base/error.js';
+import {
+  GroupChangeSchema,
+  GroupDescriptionSchema,
+  PayloadSchema,
+  type GroupChange,
+  type GroupDescription,
+} from '../gen/proto/client_pb.js';
+import { infoOf, linksOf, mayDo, peopleInGroup, permissionsMessage, permissionsOf, roles } from './group_info.js';
+import type { GroupAction, GroupInfo, GroupLink, Permissions, Role } from './group_info.js';
+import { splitLink } from './group_link.js';
+import type { Message } from '../chat/message.js';
+import type { Person } from '../people/person.js';
+import { groupMethods } from '../signatures.js';
+
+export interface LinkOptions {
+  asksApproval?: boolean;
+  lastsSeconds?: number; // for ever, if it is not said
+  usesMax?: number;
+}
+
+type User = string | Pick<Person, 'id'>; // a username, or a user, which needs no lookup
+
+const linkSecretBytes = 16;
+const pictureBytesMax = 16 * 1024 * 1024;
+
+export class Group extends Conversation {
+  #lastEdit = 0; // the number of the newest change of the title or picture
+  #described: GroupDescription | undefined;
+  #describing: Promise<GroupDescription> | undefined;
+  #decoded: { hex: string; group: GroupDescription } | undefined;
+  #sharing: Promise<unknown> = Promise.resolve();
+
+  override get name(): string {
+    return this.invitation?.title ?? this.#described?.title ?? this.state.title ?? this.#stored?.title ?? '';
+  }
+
+  // True if the user's invitation went away, and no event of the group has arrived. This device's own join does not
+  // count as taken.
+  get isEndedInvitation(): boolean {
+    const hasEvent = this.state.taken !== 0 || this.lastIncludingHidden !== undefined;
+    return this.state.wasInvitation === true && !this.isInvitation && !hasEvent;
+  }
+
+  // False if the user is only invited, has left or was removed, or if the group was dissolved. A former member receives
+  // nothing after the change that ended the membership, so the last event decides.
+  get isMember(): boolean {
+    if (this.isInvitation || this.isEndedInvitation) return false;
+    const last = this.lastIncludingHidden;
+    // A restored server may lack the whole group, or this user's membership.
+    if (!last && this.state.taken === 0 && this.host.restores.lastValid(this.id, 0) === 0) return false;
+    if (last?.payload.content.case !== 'change') return true;
+    const { what } = last.payload.content.value;
+    if (what.case === 'remove') return what.value.user !== this.host.userId;
+    return what.case !== 'deleteGroup' && !(what.case === 'leave' && last.isMine);
+  }
+
+  // Changes with its picture; "": there is none; undefined: not known here yet, and info() asks.
+  get pictureId(): string | undefined {
+    if (this.#described) return pictureId(this.#described.picture);
+    const stored = this.#stored;
+    return this.state.picture ?? (stored && pictureId(stored.picture));
+  }
+  // Whatever picture its members have set, of at most 16 MiB; empty: none.
+  async picture(): Promise<Uint8Array> {
+    const { picture: hash } = await this.describe();
+    if (!pictureId(hash)) return new Uint8Array();
+    const chunks: Uint8Array<ArrayBuffer>[] = [];
+    let sizeBytes = 0;
+    for await (const chunk of download(() => this.host.ask('link', { conversation: this.id, seq: 0, hash }))) {
+      sizeBytes += chunk.length;
+      if (sizeBytes > pictureBytesMax)
+        throw new ChasquiError('OUT_OF_RANGE', 'the group picture exceeds 16 MiB: set a smaller one');
+      chunks.push(chunk as Uint8Array<ArrayBuffer>);
+    }
+    return new Uint8Array(await new Blob(chunks).arrayBuffer());
+  }
+
+  async info(): Promise<GroupInfo> {
+    const group = await this.#describeAgain();
+    await this.host.learn(peopleInGroup(group));
+    return infoOf(group, (user) => this.person(user), this.host.serverTimeMs);
+  }
+  #describeAgain(): Promise<GroupDescription> {
+    if (this.host.isOnline && this.#described) this.forget();
+    return this.describe();
+  }
+
+  // ----------------------------------------------- what the device has stored; the `groupInfo` event reports changes
+
+  // Undefined for a non-member, and until the device has fetched it.
+  get #stored(): GroupDescription | undefined {
+    const hex = this.state.group?.description;
+    if (hex === undefined || !this.isMember) return undefined;
+    if (this.#decoded?.hex !== hex)
+      this.#decoded = { hex, group: fromBinary(GroupDescriptionSchema, fromHex(hex) ?? new Uint8Array()) };
+    return this.#decoded.group;
+  }
+  // Like storedInfo(), but it does not fetch unknown names.
+  get knownInfo(): GroupInfo | undefined {
+    const group = this.#stored;
+    return group && infoOf(group, (user) => this.person(user), this.host.serverTimeMs);
+  }
+  // Like info(), but it needs no connection.
+  async storedInfo(): Promise<GroupInfo | undefined> {
+    const before = this.#stored;
+    if (before) await this.host.learn(peopleInGroup(before));
+    return this.knownInfo; // It may have changed meanwhile.
+  }
+  get joinRequestCount(): number | undefined {
+    return this.#stored?.requests.length;
+  }
+  // Empty unless the user is an admin.
+  get inviteLinks(): GroupLink[] | undefined {
+    const group = this.#stored;
+    return group && this.#linksOf(group);
+  }
+  #linksOf(group: GroupDescription): GroupLink[] {
+    return linksOf(group, this.state.group?.links ?? {}, (user) => this.person(user), this.host.serverTimeMs);
+  }
+  // The links with which `person` could join, or ask to join, after being removed without a ban. A removal ends the
+  // links that the member has created.
+  linksOpenTo({ id }: Person): GroupLink[] | undefined {
+    const isBanned = this.#stored?.banned.includes(BigInt(id));
+    const isMember = this.#stored?.members.some(({ user }) => user === BigInt(id));
+    return this.inviteLinks?.filter(({ works, by }) => works && !isBanned && !(isMember && by.id === id));
+  }
+  // Whether the user's role and mute allow the action. Undefined while the group's description is unknown.
+  may(action: GroupAction, person?: Person): boolean | undefined {
+    const group = this.#stored;
+    if (!group) return this.isMember && !this.state.group?.isRefused ? undefined : false;
+    return mayDo(group, this.host.serverTimeMs, this.host.userId, action, person && BigInt(person.id));
+  }
+  get invitation(): { title: string; by: Person | undefined } | undefined {
+    const known = this.isInvitation ? this.state.group?.invitation : undefined;
+    return known && { title: known.title, by: known.by === '0' ? undefined : this.person(BigInt(known.by)) };
+  }
+
+  // --------------------------------------------------------------------------------------------------------- changes
+
+  // The sender is not told, and cannot invite the user again for 30 days unless the user writes to them.
+  async declineInvitation(): Promise<void> {
+    await this.host.ask('request', { case: 'declineInvitation', value: { conversation: idBytes(this.id) } });
+  }
+  // Who does not want to be added is invited instead.
+  async add(...users: User[]): Promise<void> {
+    await this.change({ case: 'add', value: { users: await this.host.users(users) } });
+  }
+  // Withdraws the invitation if the user is only invited.
+  async remove(user: User, { ban = false } = {}): Promise<void> {
+    await this.change({ case: 'remove', value: { user: await this.host.user(user), ban } });
+  }
+  async liftBan(user: User): Promise<void> {
+    await this.change({ case: 'liftBan', value: { user: await this.host.user(user) } });
+  }
+  leave(): Promise<void> {
+    return this.change({ case: 'leave', value: {} });
+  }
+  // For everybody; the group is gone.
+  dissolve(): Promise<void> {
+    return this.change({ case: 'deleteGroup', value: {} });
+  }
+  // What is not said stays. A picture without bytes: none from now on.
+  async edit({ picture, ...words }: { title?: string; description?: string; picture?: Blob }): Promise<void> {
+    if (!picture) return this.change({ case: 'edit', value: words });
+    const hash =
+      picture.size === 0 ? new Uint8Array() : await this.host.ask('bring', { conversation: this.id, file: picture });
+    return this.change({ case: 'edit', value: { ...words, picture: hash } });
+  }
+  // "owner" passes the group on.
+  async setRole(user: User, role: Role): Promise<void> {
+    await this.change({ case: 'setRole', value: { user: await this.host.user(user), role: roles[role] } });
+  }
+  async setPermissions(what: Partial<Permissions>): Promise<void> {
+    const now = permissionsOf((await this.describe()).permissions);
+    await this.change({ case: 'setPermissions', value: permissionsMessage(now, what) });
+  }
+  // Sets the least role that may mention @everyone. The messages of other members arrive without that mention.
+  async setEveryoneRole(role: Role): Promise<void> {
+    this.forget();
+    const { permissions, everyoneRole } = await this.describe();
+    if (everyoneRole === undefined)
+      throw new ChasquiError('UNIMPLEMENTED', 'this server does not support @everyone yet: upgrade all of its nodes');
+    const value = create(GroupChangeSchema, { what: { case: 'setPermissions', value: permissions ?? {} } });
+    await this.say(create(PayloadSchema, { content: { case: 'change', value }, everyoneRole: roles[role] }));
+    this.forget();
+  }
+  // 0: they may write again.
+  async mute(user: User, seconds: number): Promise<void> {
+    const untilMs = seconds === 0 ? 0n : this.#timeIn(seconds);
+    await this.change({ case: 'mute', value: { user: await this.host.user(user), untilMs } }, seconds);
+  }
+  #timeIn(seconds: number): bigint {
+    return BigInt(Math.ceil(this.host.serverTimeMs + seconds * 1_000));
+  }
+  // Who waits to be let in.
+  async answer(user: User, isAdmitted: boolean): Promise<void> {
+    await this.change({ case: 'answer', value: { user: await this.host.user(user), admit: isAdmitted } });
+  }
+
+  // Who has it may join: account.join(link), or `chasqui group join LINK`.
+  async createLink({ asksApproval = false, lastsSeconds = 0, usesMax = 0 }: LinkOptions = {}): Promise<string> {
+    const secret = this.host.random(linkSecretBytes);
+    const expiresMs = lastsSeconds === 0 ? 0n : this.#timeIn(lastsSeconds);
+    const secretHash = this.host.core.hashOf(secret);
+    const link = `${this.id}.${toHex(secret)}`;
+    // It is stored first, because a queued change outlives this run. A link that is not stored still works.
+    await this.host.ask('keepLink', { group: this.id, id: toHex(secretHash), link }).catch(() => undefined);
+    await this.change({ case: 'createLink', value: { secretHash, asksApproval, expiresMs, usesMax } }, lastsSeconds);
+    return link;
+  }
+  // Returns this device's link without limits, and creates it if there is none.
+  shareLink({ asksApproval = false } = {}): Promise<string> {
+    const find = async (): Promise<string> => {
+      const group = (this.host.isOnline ? undefined : this.#stored) ?? (await this.#describeAgain());
+      const fits = (one: GroupLink): boolean =>
+        one.link !== undefined && one.asksApproval === asksApproval && !one.expires && one.usesMax === 0;
+      return this.#linksOf(group).find(fits)?.link ?? this.createLink({ asksApproval });
+    };
+    const shared = this.#sharing.then(find, find); // Concurrent calls must not create a link each.
+    this.#sharing = shared;
+    return shared;
+  }
+  // Takes the link, or its `id`.
+  revokeLink(link: string): Promise<void> {
+    const id = link.length === 64 ? fromHex(link) : undefined;
+    return this.change({
+      case: 'revokeLink',
+      value: { secretHash: id ?? this.host.core.hashOf(splitLink(link).secret) },
+    });
+  }
+
+  // Internal.
+  async change(what: NonNullable<MessageInitShape<typeof GroupChangeSchema>['what']>, lastsSeconds = 0): Promise<void> {
+    const value: GroupChange = create(GroupChangeSchema, { what });
+    await this.say(
+      create(PayloadSchema, { content: { case: 'change', value }, lastsMs: BigInt(Math.ceil(lastsSeconds * 1_000)) }),
+    );
+    this.forget();
+  }
+  override rewind(last: number): number[] {
+    this.#lastEdit = Math.min(this.#lastEdit, last);
+    this.forget();
+    return super.rewind(last);
+  }
+  applyChange({ content, number = 0 }: Message): void {
+    if (content.kind !== 'change') return;
+    this.forget(number > this.#lastEdit ? content : {}); // A parked change is applied after later ones.
+    if ('title' in content || 'picture' in content) this.#lastEdit = Math.max(this.#lastEdit, number);
+  }
+  // It has changed; `now`: how it shows itself.
+  forget({ title, picture }: { title?: string; picture?: string } = {}): void {
+    this.#describing = undefined;
+    if (title !== undefined) {
+      this.state = { ...this.state, title };
+      if (this.#described) this.#described.title = title;
+    }
+    if (picture !== undefined) {
+      this.state = { ...this.state, picture };
+      if (this.#described) this.#described.picture = fromHex(picture) ?? new Uint8Array();
+    }
+  }
+  describe(): Promise<GroupDescription> {
+    this.#describing ??= this.host.ask('describe', this.id).then(
+      (group) => {
+        this.#described = group;
+        for (const { user, deliveredSeq, readSeq } of group.members)
+          this.onMarks(user, Number(deliveredSeq), Number(readSeq));
+        return group;
+      },
+      (error: unknown) => {
+        this.#describing = undefined;
+        throw error;
+      },
+    );
+    return this.#describing;
+  }
+  protected override othersAt(number: number): bigint[] {
+    if (!this.#describing)
+      this.describe().then(
+        () => {
+          this.receipts.updateAll();
+        },
+        () => undefined,
+      );
+    const members = this.#described?.members ?? [];
+    return members
+      .filter(({ user, joinedSeq }) => user !== this.host.userId && Number(joinedSeq) <= number)
+      .map(({ user }) => user);
+  }
+}
+
+guard(Group.prototype, groupMethods);

@@ -1,0 +1,66 @@
+// The details of a change to a group, from which an application can word it exactly.
+import { toHex } from '../base/bytes.js';
+import type { ChangedPermissions, GroupChange } from '../gen/proto/client_pb.js';
+import { permissionsOf, roleName, type Permissions, type Role } from './group_info.js';
+import type { Person } from '../people/person.js';
+
+// The comments name the values of `what` that have the property.
+export interface ChangeDetails {
+  invited?: Person[]; // create, add: those who were invited instead of added
+  description?: string; // edit, if it sets one
+  isBan?: boolean; // remove
+  newOwner?: Person; // leave, if the owner has left
+  role?: Role; // setRole
+  mutedUntil?: Date; // mute, unless it ends a mute
+  isAdmitted?: boolean; // answer
+  permissions?: Permissions; // setPermissions: all of the new values
+  // setPermissions: only the values that differ from before. Missing if the event is older than feature level 13.
+  changedPermissions?: Partial<Permissions & { everyoneRole: Role }>;
+  link?: { id: string; asksApproval?: boolean; expires?: Date; usesMax?: number }; // revokeLink has only `id`
+}
+
+// The users whom the details name.
+export function peopleInDetails({ what, newOwner }: GroupChange): bigint[] {
+  return what.case === 'create' || what.case === 'add' ? what.value.invited : [newOwner];
+}
+
+export function detailsOf({ what, newOwner }: GroupChange, person: (user: bigint) => Person): ChangeDetails {
+  switch (what.case) {
+    case 'create':
+    case 'add':
+      return { invited: what.value.invited.map(person) };
+    case 'edit':
+      return what.value.description === undefined ? {} : { description: what.value.description };
+    case 'remove':
+      return { isBan: what.value.ban };
+    case 'leave':
+      return newOwner === 0n ? {} : { newOwner: person(newOwner) };
+    case 'setRole':
+      return { role: roleName(what.value.role) };
+    case 'mute':
+      return what.value.untilMs === 0n ? {} : { mutedUntil: new Date(Number(what.value.untilMs)) };
+    case 'answer':
+      return { isAdmitted: what.value.admit };
+    case 'setPermissions':
+      return { permissions: permissionsOf(what.value) };
+    case 'createLink': {
+      const { secretHash, asksApproval, expiresMs, usesMax } = what.value;
+      const expiry = expiresMs !== 0n && { expires: new Date(Number(expiresMs)) };
+      return { link: { id: toHex(secretHash), asksApproval, usesMax, ...expiry } };
+    }
+    case 'revokeLink':
+      return { link: { id: toHex(what.value.secretHash) } };
+    default:
+      return {};
+  }
+}
+
+export function changedPermissionsOf(changed: ChangedPermissions): ChangeDetails['changedPermissions'] {
+  const { historyToNewcomers } = changed;
+  const result: ChangeDetails['changedPermissions'] = historyToNewcomers === undefined ? {} : { historyToNewcomers };
+  for (const name of ['send', 'edit', 'add', 'everyoneRole'] as const) {
+    const role = changed[name];
+    if (role !== undefined) result[name] = roleName(role);
+  }
+  return result;
+}

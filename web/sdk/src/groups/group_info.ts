@@ -1,0 +1,182 @@
+// Converts a group's description to the SDK's types, and derives from it what a member may do.
+import { create } from '@bufbuild/protobuf';
+
+import { toHex } from '../base/bytes.js';
+import {
+  GroupPermissionsSchema,
+  GroupRole,
+  type GroupDescription,
+  type GroupPermissions,
+} from '../gen/proto/client_pb.js';
+import type { Person } from '../people/person.js';
+
+export type Role = 'member' | 'admin' | 'owner';
+// The least role that may do it.
+export interface Permissions {
+  send: Role;
+  edit: Role; // title, description, picture
+  add: Role; // members
+  historyToNewcomers: boolean;
+}
+// `by` and `time` are missing if the invitation is older than version 0.2.0 of the server.
+export interface GroupInvitation {
+  person: Person;
+  by?: Person;
+  time?: Date;
+}
+export interface GroupInfo {
+  title: string;
+  description: string;
+  members: { person: Person; role: Role; mutedUntil?: Date }[];
+  permissions: Permissions;
+  everyoneRole?: Role; // the least role that may mention @everyone; missing if the server does not support it
+  // For admins alone; empty to others.
+  requests: Person[]; // who wait to be let in
+  invited: Person[];
+  invitations: GroupInvitation[]; // one for each of `invited`
+  banned: Person[];
+}
+export interface GroupLink {
+  id: string; // for revokeLink(); nobody can join with it
+  link: string | undefined; // known only to the device that created it
+  by: Person;
+  asksApproval: boolean;
+  expires: Date | undefined;
+  uses: number;
+  usesMax: number; // 0: no limit
+  works: boolean; // It has neither expired nor been used up.
+}
+// An invitation has only `invitedBy`, and a link only the properties after it.
+export interface GroupPreview {
+  id: string;
+  title: string;
+  invitedBy?: Person;
+  memberCount?: number;
+  asksApproval?: boolean;
+  isMember?: boolean;
+  hasRequested?: boolean; // The user's join request is waiting.
+}
+
+export const groupActions = [
+  'send',
+  'pin',
+  'setTimer',
+  'mentionEveryone',
+  'deleteOthersMessages',
+  'edit',
+  'add',
+  'setPermissions',
+  'manageLinks',
+  'answer',
+  'liftBan',
+  'leave',
+  'dissolve',
+  // These need a person.
+  'remove',
+  'ban',
+  'mute',
+  'setRole',
+] as const;
+export type GroupAction = (typeof groupActions)[number];
+
+export const roles: Record<Role, GroupRole> = {
+  member: GroupRole.MEMBER,
+  admin: GroupRole.ADMIN,
+  owner: GroupRole.OWNER,
+};
+
+export function roleName(role: GroupRole): Role {
+  return role === GroupRole.OWNER ? 'owner' : role === GroupRole.ADMIN ? 'admin' : 'member';
+}
+export function permissionsOf(may: GroupPermissions | undefined): Permissions {
+  return {
+    send: roleName(may?.send ?? GroupRole.MEMBER),
+    edit: roleName(may?.edit ?? GroupRole.MEMBER),
+    add: roleName(may?.add ?? GroupRole.MEMBER),
+    historyToNewcomers: may?.historyToNewcomers ?? false,
+  };
+}
+// A permission that is missing or undefined in `changes` keeps its value from `base`.
+export function permissionsMessage(base: Permissions, changes: Partial<Permissions>): GroupPermissions {
+  return create(GroupPermissionsSchema, {
+    send: roles[changes.send ?? base.send],
+    edit: roles[changes.edit ?? base.edit],
+    add: roles[changes.add ?? base.add],
+    historyToNewcomers: changes.historyToNewcomers ?? base.historyToNewcomers,
+  });
+}
+
+export function peopleInGroup({ members, requests, invited, banned, invitations, links }: GroupDescription): bigint[] {
+  const issuers = [...invitations, ...links].map(({ by }) => by);
+  return [...members.map(({ user }) => user), ...requests, ...invited, ...banned, ...issuers];
+}
+
+// Here and below, `nowMs` is the server's time.
+export function infoOf(group: GroupDescription, person: (user: bigint) => Person, nowMs: number): GroupInfo {
+  return {
+    title: group.title,
+    description: group.description,
+    members: group.members.map(({ user, role, mutedUntilMs }) => ({
+      person: person(user),
+      role: roleName(role),
+      ...(Number(mutedUntilMs) > nowMs ? { mutedUntil: new Date(Number(mutedUntilMs)) } : {}),
+    })),
+    permissions: permissionsOf(group.permissions),
+    ...(group.everyoneRole === undefined ? {} : { everyoneRole: roleName(group.everyoneRole) }),
+    requests: group.requests.map((user) => person(user)),
+    invited: group.invited.map((user) => person(user)),
+    invitations: group.invited.map((user) => {
+      const known = group.invitations.find((invitation) => invitation.user === user);
+      const sent = known && { by: person(known.by), time: new Date(Number(known.timeMs)) };
+      return { person: person(user), ...sent };
+    }),
+    banned: group.banned.map((user) => person(user)),
+  };
+}
+
+// `known` has the links that this device has created, by their IDs.
+export function linksOf(
+  group: GroupDescription,
+  known: Record<string, string>,
+  person: (user: bigint) => Person,
+  nowMs: number,
+): GroupLink[] {
+  return group.links.map(({ secretHash, by, asksApproval, expiresMs, uses, usesMax }) => {
+    const id = toHex(secretHash);
+    const expires = expiresMs === 0n ? undefined : new Date(Number(expiresMs));
+    const works = (!expires || expires.getTime() > nowMs) && (usesMax === 0 || uses < usesMax);
+    return { id, link: known[id], by: person(by), asksApproval, expires, uses, usesMax, works };
+  });
+}
+
+// These are the rules of core/shard/group_change.cc and group_send.cc. group_rights_test.ts checks them on a server.
+export function mayDo(group: GroupDescription, nowMs: number, me: bigint, action: GroupAction, other = me): boolean {
+  const [self, target] = [me, other].map((id) => group.members.find(({ user }) => user === id));
+  if (!self) return false;
+  const has = (role = GroupRole.MEMBER): boolean => self.role >= role;
+  const { send, edit, add } = group.permissions ?? {};
+  const isMuted = Number(self.mutedUntilMs) > nowMs;
+  const maySend = has(send) && !isMuted;
+  const isAdmin = has(GroupRole.ADMIN);
+  const isAbove = isAdmin && (!target || target.role < self.role);
+  const rules: Record<GroupAction, boolean> = {
+    send: maySend,
+    pin: maySend && has(edit),
+    setTimer: maySend && has(edit),
+    mentionEveryone: maySend && group.everyoneRole !== undefined && has(group.everyoneRole),
+    deleteOthersMessages: maySend && isAdmin,
+    edit: has(edit) && !isMuted,
+    add: has(add),
+    setPermissions: isAdmin,
+    manageLinks: isAdmin,
+    answer: isAdmin,
+    liftBan: isAdmin,
+    leave: true,
+    dissolve: has(GroupRole.OWNER),
+    remove: isAbove && (target !== undefined || group.invited.includes(other)),
+    ban: isAbove && !group.banned.includes(other),
+    mute: isAbove && target !== undefined,
+    setRole: has(GroupRole.OWNER) && isAbove && target !== undefined,
+  };
+  return rules[action];
+}
