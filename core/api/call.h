@@ -51,13 +51,9 @@ struct Context {
   std::uint16_t last_id_sequence = 0;
   int listings = 0;  // the running calls of list_range()
   std::vector<LimitId> limits_reached = {};
-  // Starts or wakes the job that does a user's pending work. Returns false if the shard has too many jobs.
-  std::function<bool(UserId)> start_worker = {};
-  std::function<bool(UserId)> start_group_worker = {};  // the same for the work of core/shard/group_work.h
-  // Starts the job for a device's push queue, unless it is running. Returns false if the node has too many jobs.
-  std::function<bool(UserId, DeviceId)> retry_push = {};
-  // Starts or wakes the job that looks for push queues that are due.
-  std::function<void(ShardId)> rescan_pushes = {};
+  // Starts a job for work that is already stored. If it is running, only a job of the whole shard is woken. Returns
+  // false if too many jobs are running.
+  std::function<bool(ShardId, const shard::JobKey&)> start_job = {};
   // Runs a task concurrently with the call. When it ends, `done` learns whether it has succeeded, and the call is
   // woken. It is cancelled when the call ends, so it may refer to the variables of the call's outermost task.
   std::function<void(Call&, const CallBody&, std::function<void(bool)> done)> start_child = {};

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "core/api/call.h"
+#include "core/shard/jobs.h"
 
 namespace chasqui::api {
 
@@ -16,18 +17,16 @@ Task<> provision(Call& call);
 // Adds the notes that logs and metrics need about a finished request to an account route.
 void note_account_request(const ApiCall& request, const ApiAnswer& answer, Outputs& out);
 
-// The background jobs of a shard's leader. They keep their progress in replicated state or can start over, so a job can
-// be cancelled whenever it is suspended.
-Task<> find_pending_work(Call& call, ShardId shard);
-Task<> do_pending_work(Call& call, UserId user);
-Task<> find_group_work(Call& call, ShardId shard);
-Task<> do_group_work(Call& call, UserId user);
-Task<> remove_expired_records(Call& call, ShardId shard);
-Task<> build_name_index(Call& call, ShardId shard);
-Task<> enforce_retention(Call& call, ShardId shard);
-Task<> flag_leavers(Call& call, ShardId shard);
-Task<> find_due_pushes(Call& call, ShardId shard);
-Task<> deliver_pushes(Call& call, UserId user, DeviceId device);
+// The coroutines of the jobs in core/shard/jobs.h, by scope.
+using ShardJob = Task<>(Call& call, ShardId shard);
+using UserJob = Task<>(Call& call, UserId user);
+using DeviceJob = Task<>(Call& call, UserId user, DeviceId device);
+#define CHASQUI_JOB(name, scope, coroutine, ...) scope##Job coroutine;
+CHASQUI_JOBS(CHASQUI_JOB)
+#undef CHASQUI_JOB
+
+// Runs one instance of a job. For a job of users, the key without a user starts an instance for each user in the queue.
+Task<> run_job(Call& call, ShardId shard, shard::JobKey key);
 
 // A node's job that writes the failed logins in `call.context` to the access log. It ends when none is left.
 Task<> write_failed_logins(Call& call);

@@ -142,9 +142,7 @@ struct Leading {
   MonoTime settle_due;                // then the map may be told (again) that the shard's move is over (membership.h)
   std::uint64_t settled_version = 0;  // of the map that the Raft group already matches
 
-  // Which background jobs have been started (api/shard_jobs.h).
-  bool has_record_jobs = false;
-  bool has_index_job = false;
+  std::uint64_t started_jobs = 0;  // one bit for each shard::Job that this leader has started
 
   // To whom this leadership goes (leadership.h).
   MonoTime transfer_due;  // then, if another should have it

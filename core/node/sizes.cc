@@ -23,7 +23,7 @@ NodeSizes Node::Impl::sizes() const {
   sizes.file_calls = files_.calls();
   sizes.api_requests = tasks_.requests();
   sizes.shard_workers_most = jobs_.workers_most();
-  sizes.push_jobs = jobs_.push_jobs();
+  sizes.push_jobs = jobs_.device_jobs();
   sizes.prefetch_reads = prefetcher_.reads();
   sizes.prefetch_bytes = prefetcher_.memory_bytes();
   sizes.blobs_gathered = files_.gathered();

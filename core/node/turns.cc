@@ -227,19 +227,11 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
       polls_.review(now, shard, gone->user, out);
     } else if (auto* privacy = std::get_if<shard::PrivacyMoved>(&consequence)) {
       sessions_.tell_privacy(shard, *privacy);
-    } else if (auto* work = std::get_if<shard::WorkPending>(&consequence)) {
-      jobs_.work_pending(work->user);
-      polls_.review(now, shard, work->user, out);
-    } else if (auto* groups = std::get_if<shard::GroupWorkPending>(&consequence)) {
-      jobs_.group_work_pending(groups->user);
+    } else if (auto* work = std::get_if<shard::WorkQueued>(&consequence)) {
+      jobs_.wake(shard.id, work->key);
+      if (shard::spec_of(work->key.job).reviews_polls) polls_.review(now, shard, work->key.user, out);
     } else if (auto* quiet = std::get_if<shard::QuietChanged>(&consequence)) {
       sessions_.tell_quiet(now, shard, *quiet, out);
-    } else if (auto* push = std::get_if<shard::PushQueued>(&consequence)) {
-      jobs_.push_queued(push->user, push->device);
-    } else if (std::holds_alternative<shard::RetentionChanged>(consequence)) {
-      jobs_.retention_changed(shard.id);
-    } else if (std::holds_alternative<shard::LeaverWork>(consequence)) {
-      jobs_.leaver_work(shard.id);
     }
   }
 }

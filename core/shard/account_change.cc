@@ -77,7 +77,7 @@ class AccountEditor {
         *security().mutable_webhook() = change.set_webhook();
         if (actor_ != nullptr) *security().mutable_webhook()->mutable_issuer() = *actor_;
         if (change.set_webhook().url().empty()) security().clear_webhook();
-        effects_.consequences.emplace_back(WorkPending{user_});
+        effects_.consequences.emplace_back(WorkQueued{{Job::PendingWork, user_}});
         break;
       case Change::kIndexName: index_account(view_, user_, effects_); break;
       case Change::kKeep: return keep(change.keep());
@@ -158,7 +158,7 @@ class AccountEditor {
     const bool has_queue = security().has_webhook() || queues_events(account_, view_.level());
     security().set_is_suspended(is_suspended);
     if (is_suspended) revoke_all_access();
-    if (has_queue) effects_.consequences.emplace_back(WorkPending{user_});
+    if (has_queue) effects_.consequences.emplace_back(WorkQueued{{Job::PendingWork, user_}});
     if (is_suspended && has_grants()) security().clear_webhook();
   }
 

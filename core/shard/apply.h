@@ -19,6 +19,7 @@
 #include "core/base/levels.h"
 #include "core/base/now.h"
 #include "core/shard/feed_rows.h"
+#include "core/shard/jobs.h"
 #include "core/store.h"
 #include "proto/client.pb.h"
 #include "proto/log.pb.h"
@@ -145,25 +146,16 @@ struct ScrubApplied {  // every replica acts on this, whoever leads
 struct ErasureScheduled {  // of a deleted group
   std::int64_t expires_ms = 0;
 };
-struct WorkPending {  // for a bot's webhook, or for a deleted user's groups
-  UserId user;
+struct WorkQueued {  // wakes a job
+  JobKey key;
 };
-struct GroupWorkPending {  // see group_work.h
-  UserId user;
-};
-struct RetentionChanged {};
-struct LeaverWork {};  // see leavers.h
 struct QuietChanged {  // the user's sessions need it
   UserId user;
   std::string quiet;  // a client.Quiet
 };
-struct PushQueued {
-  UserId user;
-  DeviceId device;
-};
-using Consequence = std::variant<EventStored, FeedOwed, MarksMoved, IndexMoved, GateMoved, DeviceGone, PrivacyMoved,
-                                 PresenceMoved, BlobStored, ClusterMapMoved, ScrubApplied, ErasureScheduled,
-                                 WorkPending, GroupWorkPending, RetentionChanged, LeaverWork, QuietChanged, PushQueued>;
+using Consequence =
+    std::variant<EventStored, FeedOwed, MarksMoved, IndexMoved, GateMoved, DeviceGone, PrivacyMoved, PresenceMoved,
+                 BlobStored, ClusterMapMoved, ScrubApplied, ErasureScheduled, WorkQueued, QuietChanged>;
 
 // A CheckHash that does not fit: this replica's state is not what the leader's was at that index.
 struct HashDiffers {

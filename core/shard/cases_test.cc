@@ -361,12 +361,11 @@ std::string describe(const Consequence& consequence) {
       return c.command.has_result() ? "scrub ends" : "scrub starts";
     }
     std::string operator()(const ErasureScheduled& c) const { return absl::StrCat("erasure at ", c.expires_ms); }
-    std::string operator()(const WorkPending& c) const { return absl::StrCat("work for ", name_of(c.user)); }
+    std::string operator()(const WorkQueued& c) const {
+      return absl::StrCat("wakes ", std::string(spec_of(c.key.job).name),
+                          c.key.user ? absl::StrCat(" for ", name_of(c.key.user)) : "");
+    }
     std::string operator()(const QuietChanged& c) const { return absl::StrCat("quiet of ", name_of(c.user)); }
-    std::string operator()(const PushQueued& c) const { return absl::StrCat("push for ", name_of(c.user)); }
-    std::string operator()(const GroupWorkPending& c) const { return absl::StrCat("group work for ", name_of(c.user)); }
-    std::string operator()(const RetentionChanged&) const { return "retention changed"; }
-    std::string operator()(const LeaverWork&) const { return "leaver work"; }
     std::string operator()(const PresenceMoved& c) const { return absl::StrCat("presence of ", name_of(c.user)); }
     std::string operator()(const DeviceGone& c) const {
       return absl::StrCat("gone ", name_of(c.user), "/", c.device.value());

@@ -3,31 +3,17 @@
 #include <cstdint>
 
 #include "core/base/check.h"
-#include "core/base/digest.h"
 #include "core/base/levels.h"
 #include "core/shard/access.h"
 #include "core/shard/effects.h"
+#include "core/shard/jobs.h"
 #include "core/shard/records.h"
 #include "core/shard/view.h"
 
 namespace chasqui::shard {
 
-std::string group_work_prefix(ShardId shard) {
-  return record_key(shard, Table::GroupWork, "w");
-}
-
-std::string group_work_prefix(ShardId shard, UserId user) {
-  return group_work_prefix(shard) + big_endian_64(user.value());
-}
-
 std::string group_work_key(ShardId shard, UserId user, GroupWorkKind kind) {
-  return group_work_prefix(shard, user) + static_cast<char>(kind);
-}
-
-UserId user_of_group_work(ShardId shard, std::string_view key) {
-  const std::string prefix = group_work_prefix(shard);
-  const bool is_work = key.starts_with(prefix) && key.size() == prefix.size() + sizeof(std::uint64_t) + 1;
-  return is_work ? UserId(first_8(key.substr(prefix.size()))) : UserId();
+  return queue_prefix(shard, Job::GroupWork, user) + static_cast<char>(kind);
 }
 
 std::string claimed_groups_key(ShardId shard, UserId user) {
@@ -63,7 +49,7 @@ void add_group_work(const ShardView& view, UserId user, GroupWorkKind kind, Effe
   record.mutable_group_work()->set_version(view.index().value());
   record.mutable_group_work()->set_time_ms(view.time().ms);
   effects.put(group_work_key(view.shard(), user, kind), serialize(record));
-  effects.consequences.emplace_back(GroupWorkPending{user});
+  effects.consequences.emplace_back(WorkQueued{{Job::GroupWork, user}});
 }
 
 bool may_inherit(const state::Account& account) {

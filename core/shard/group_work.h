@@ -26,11 +26,7 @@ enum class GroupWorkKind : char {
   Claims = 's',      // the user has logged in with single sign-on
 };
 
-[[nodiscard]] std::string group_work_prefix(ShardId shard);
-[[nodiscard]] std::string group_work_prefix(ShardId shard, UserId user);
 [[nodiscard]] std::string group_work_key(ShardId shard, UserId user, GroupWorkKind kind);
-// Returns 0 unless `key` is that of such a record.
-[[nodiscard]] UserId user_of_group_work(ShardId shard, std::string_view key);
 // Lists the groups that the user is in because of a claim.
 [[nodiscard]] std::string claimed_groups_key(ShardId shard, UserId user);
 

@@ -32,7 +32,7 @@ void add_leaver_work(const ShardView& view, std::string key, Effects& effects) {
   records::Record record;
   record.set_leaver_index(view.index().value());
   effects.put(std::move(key), serialize(record));
-  effects.consequences.emplace_back(LeaverWork{});
+  effects.consequences.emplace_back(WorkQueued{{Job::Leavers}});
 }
 
 std::uint64_t recipient_flag(const state::Header* header, const ConversationId& conversation, UserId sender) {

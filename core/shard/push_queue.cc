@@ -77,7 +77,7 @@ void PushUpdate::store(Effects& effects) const {
     records::PushQueue queue = find_record(view_, key).value_or(records::Record()).push_queue();
     for (const auto& [item, is_muted] : items_) append_push_item(item, is_muted, queue);
     if (retry_wait_ms(queue, view_.time().ms) == 0)
-      effects.consequences.emplace_back(PushQueued{user_, DeviceId(device)});
+      effects.consequences.emplace_back(WorkQueued{{Job::Push, user_, DeviceId(device)}});
     store_push_queue(key, std::move(queue), effects);
   }
 }

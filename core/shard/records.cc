@@ -117,7 +117,7 @@ void add_pending_work(const ShardView& view, UserId user, std::string_view conve
   }
   record.mutable_pending()->set_head(std::max(record.pending().head(), head.value()));
   effects.put(std::move(key), serialize(record));
-  if (!is_for_polling) effects.consequences.emplace_back(WorkPending{user});
+  if (!is_for_polling) effects.consequences.emplace_back(WorkQueued{{Job::PendingWork, user}});
 }
 
 void index_changed_accounts(const ShardView& view, Effects& effects) {

@@ -41,7 +41,8 @@ enum class Table : char {
   PushQueues = 'q',  // user, device; the user's shard
   Reports = 'r',     // a time-ordered ID; by hash
   ResolvedReports = 'R',
-  Settings = 's'
+  Settings = 's',
+  Work = 'w'  // the queues of the jobs that have no table of their own; see jobs.h
 };
 
 // Provisioned is followed by the ID of the SCIM client's bot.

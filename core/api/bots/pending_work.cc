@@ -168,17 +168,6 @@ Task<> advance(Call& call, std::string name, Progress& progress) {
 
 }  // namespace
 
-Task<> find_pending_work(Call& call, ShardId shard) {
-  const std::string prefix = shard::record_key(shard, Table::Pending, "");
-  for (Scan scan(prefix, 1); !scan.is_done();) {
-    const peer::ApiRows page = co_await scan.next(call);
-    if (page.rows().empty() || page.rows(0).key().size() < prefix.size() + 8) continue;
-    const UserId user(first_8(page.rows(0).key().substr(prefix.size())));
-    while (!call.context.start_worker(user)) co_await call.sleep(1'000);
-    scan.skip_to(keys::prefix_end(shard::pending_key(shard, user, "")));
-  }
-}
-
 Task<> do_pending_work(Call& call, UserId user) {
   call.caller.id = user;
   const std::string prefix = shard::pending_key(shard_of(user, call.shards()), user, "");

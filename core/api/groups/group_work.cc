@@ -216,16 +216,6 @@ Task<> do_group_work_of_kind(Call& call, const StoredAccount& account, shard::Gr
 
 }  // namespace
 
-Task<> find_group_work(Call& call, ShardId shard) {
-  for (Scan scan(shard::group_work_prefix(shard), 64); !scan.is_done();) {
-    const peer::ApiRows page = co_await scan.next(call);
-    for (const peer::StateRow& row : page.rows()) {
-      const UserId user = shard::user_of_group_work(shard, row.key());
-      while (user && !call.context.start_group_worker(user)) co_await call.sleep(1'000);
-    }
-  }
-}
-
 Task<> do_group_work(Call& call, UserId user) {
   call.caller.id = server_user;  // the actor of the audit entries
   call.caller.row.set_handle(server_handle);
@@ -236,7 +226,7 @@ Task<> do_group_work(Call& call, UserId user) {
   std::string reviewed;
   MonoTime settled;
   for (;;) {
-    Scan scan(shard::group_work_prefix(home, user), 16);
+    Scan scan(shard::queue_prefix(home, shard::Job::GroupWork, user), 16);
     const peer::ApiRows page = co_await scan.next(call);
     if (page.rows().empty()) co_return;
     const StoredAccount account = co_await find_account(call, user);

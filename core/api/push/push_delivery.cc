@@ -204,7 +204,7 @@ Task<> deliver_pushes(Call& call, UserId user, DeviceId device) {
     const bool has_sent = finish.outcome() != log::FinishPush::NOT_SENT;
     if (!has_sent) call.refund(LimitId::push_device_burst, queue_key, push_rate(call));
     if (has_sent || !finish.done().empty()) co_await call.ask(std::move(query));
-    if (needs_retry) call.context.rescan_pushes(home);
+    if (needs_retry) call.context.start_job(home, {shard::Job::DuePushes});
     if (needs_retry || due.postponed_ms == 0) co_return;
     co_await call.sleep_until_woken(call.now().mono + milliseconds(due.postponed_ms));
   }
@@ -231,7 +231,7 @@ Task<> find_due_pushes(Call& call, ShardId shard) {
         CHASQUI_MARK("push_queue_found");
         // Retries use only the turns that new messages leave free.
         while (call.context.next_push > call.now().mono + milliseconds(push_delay_ms + 50) ||
-               !call.context.retry_push(user, device))
+               !call.context.start_job(shard, {shard::Job::Push, user, device}))
           co_await call.sleep(50);
         co_await call.sleep(1);
       }

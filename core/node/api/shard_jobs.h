@@ -1,4 +1,4 @@
-// The background jobs of the shards that a node leads. A shard that has never had a record runs none.
+// Runs the jobs of core/shard/jobs.h for the shards that a node leads.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +7,7 @@
 
 #include "core/node/api/scheduler.h"
 #include "core/node/shards.h"
+#include "core/shard/jobs.h"
 
 namespace chasqui {
 
@@ -18,56 +19,35 @@ class ShardJobs {
   void start_due(Shard& shard);
   void stop(ShardId shard);
 
-  void work_pending(UserId user);
-  void group_work_pending(UserId user);
-  void retention_changed(ShardId shard);
-  void leaver_work(ShardId shard);
-  void push_queued(UserId user, DeviceId device);
+  // Starts or wakes a job for new work. At the limit of instances, it wakes the job's finder instead.
+  void wake(ShardId shard, const shard::JobKey& key);
   void set_attention(Now now, UserId user, DeviceId device, bool is_active);
 
   [[nodiscard]] std::int64_t client_cutoff_ms() const;  // see client.Pong.erase_before_ms
-  [[nodiscard]] std::uint64_t workers_most() const;     // of one kind in one shard
-  [[nodiscard]] std::uint64_t push_jobs() const;
+  [[nodiscard]] std::uint64_t workers_most() const;     // the users of one job in one shard
+  [[nodiscard]] std::uint64_t device_jobs() const { return device_jobs_; }
   void check_invariants() const;
 
  private:
-  enum class Kind : std::uint8_t {
-    FindWork,
-    Worker,
-    ExpiredRecords,
-    NameIndex,
-    Retention,
-    Leavers,
-    FindGroupWork,
-    GroupWorker,
-    FindPushes,
-    Push
-  };
-  struct Key {
-    Kind kind;
-    UserId user = {};
-    DeviceId device = {};
-    friend auto operator<=>(const Key&, const Key&) = default;
-  };
+  using Key = shard::JobKey;
   struct Job {
     TaskScheduler::TaskId task = 0;
     bool runs_again = false;  // work has arrived that the current run may miss
   };
   using Jobs = std::map<Key, Job>;
 
-  [[nodiscard]] static std::uint64_t workers_in(const Jobs& jobs, Kind kind = Kind::Worker);
+  [[nodiscard]] static std::uint64_t workers_in(const Jobs& jobs, shard::Job job);
+  [[nodiscard]] bool has_room(const Jobs& jobs, const Key& key, std::uint64_t device_jobs_max) const;
   // Starts a job, or wakes it if it is running. A job that fails starts again after a second. Does nothing if the shard
   // is not led here.
   void trigger(ShardId shard, Key key, std::int64_t delay_ms = 0);
-  bool start_worker(UserId user, Kind kind = Kind::Worker);
-  bool retry_push(UserId user, DeviceId device);
-  static api::Task<> body_of(api::Call& call, ShardId shard, Key key);
+  bool start_found(ShardId shard, const Key& key);  // see api::Context::start_job
 
   const NodeConfig& config_;
   const Shards& shards_;
   TaskScheduler& tasks_;
   std::map<ShardId, Jobs> jobs_;
-  std::size_t job_count_ = 0;  // in all shards
+  std::uint64_t device_jobs_ = 0;  // in all shards
 };
 
 }  // namespace chasqui

@@ -42,7 +42,8 @@ Effects finish_push(const ShardView& view, const log::FinishPush& command) {
   state::Device row = *stored;
   if (command.outcome() == log::FinishPush::ACCEPTED) {
     row.mutable_push()->set_last_success_ms(view.time().ms);
-    if (queue.failures() != 0 && !queue.items().empty()) effects.consequences.emplace_back(PushQueued{user, device});
+    if (queue.failures() != 0 && !queue.items().empty())
+      effects.consequences.emplace_back(WorkQueued{{Job::Push, user, device}});
     resume_pushes(queue);
   } else if (command.outcome() == log::FinishPush::FAILED) {
     row.mutable_push()->set_last_error(command.error());

@@ -27,7 +27,7 @@ Effects set_push(const ShardView& view, const log::SetPush& command) {
     if (std::optional<records::Record> record = find_record(view, key)) {
       resume_pushes(*record->mutable_push_queue());
       store_push_queue(key, record->push_queue(), effects);
-      effects.consequences.emplace_back(PushQueued{user, device});
+      effects.consequences.emplace_back(WorkQueued{{Job::Push, user, device}});
     }
   }
   push.set_previews(wanted.previews());

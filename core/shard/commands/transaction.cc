@@ -1,11 +1,10 @@
 // A compare-and-swap of records, together with a change to one account. An action and its audit entry commit as one.
 #include <algorithm>
 
-#include "core/base/digest.h"
 #include "core/shard/access_entry.h"
 #include "core/shard/account_change.h"
 #include "core/shard/commands/commands.h"
-#include "core/shard/group_work.h"
+#include "core/shard/jobs.h"
 #include "core/shard/records.h"
 
 namespace chasqui::shard {
@@ -46,14 +45,9 @@ Effects transaction(const ShardView& view, const log::Transaction& command) {
   if (std::holds_alternative<Refused>(effects.reply)) return effects;
   for (const log::RecordWrite& write : command.writes()) {
     write.value().empty() ? effects.remove(write.key()) : effects.put(write.key(), write.value());
-    if (write.key() == record_key(view.shard(), Table::Settings, sweep_setting))
-      effects.consequences.emplace_back(RetentionChanged{});
-    if (const UserId user = user_of_group_work(view.shard(), write.key()); user && !write.value().empty())
-      effects.consequences.emplace_back(GroupWorkPending{user});
-    const std::string pending = record_key(view.shard(), Table::Pending, {});
-    if (write.key().starts_with(pending) && write.key().size() >= pending.size() + sizeof(std::uint64_t)) {
-      effects.consequences.emplace_back(WorkPending{UserId(first_8(write.key().substr(pending.size())))});
-    }
+    const std::optional<JobKey> key = job_of_record(view.shard(), write.key());
+    if (key && (!write.value().empty() || spec_of(key->job).wakes_on_removal))
+      effects.consequences.emplace_back(WorkQueued{*key});
   }
   return effects;
 }
