@@ -1,6 +1,6 @@
 // What all routes share: the OpenAPI document, tokens, errors, paging parameters, CORS and rate limits.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 import { createConfig, lintFromString } from '@redocly/openapi-core';
@@ -29,7 +29,10 @@ test('the_document_passes_the_linter', async () => {
 });
 
 test('the_document_has_every_route_of_the_route_tables', () => {
-  const rows = [...readFileSync('../../core/api/routes.h', 'utf8').matchAll(/X\((\w+),\s*"(\w+)",\s*"([^"]+)"/g)];
+  const tables = readdirSync('../../core/api', { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('routes.h'))
+    .map((path) => readFileSync(`../../core/api/${path}`, 'utf8'));
+  const rows = [...tables.join('').matchAll(/X\((\w+),\s*"(\w+)",\s*"([^"]+)"/g)];
   const released = [...readFileSync('../../net/http/routes.cc', 'utf8').matchAll(/\.path = "([^"]+)"/g)];
   assert(rows.length > 0 && released.length > 0);
   for (const [, id, method, path] of rows)

@@ -244,7 +244,7 @@ def connections(site: Organization) -> None:
 @scenario
 def help_and_completion(site: Organization) -> None:
     # The cluster operations belong to `chasqui cluster` and `chasquid`.
-    table = (REPOSITORY / "core/api/routes.h").read_text().split("#define CHASQUI_CLUSTER_ROUTES")[0]
+    table = "".join(path.read_text() for path in REPOSITORY.glob("core/api/*/routes.h"))
     routes = re.findall(r'"(\w+)",[\s\\]+"(\S+)",[\s\\]+(?:Admin|Operator),', table)
     actions = re.findall(r'(?:\.method = "(\w+)",\s+)?\.path = "(\S+)"', (REPOSITORY / "cli/args/admin_actions.cc").read_text())
     assert routes and set(routes) == {(method or "GET", path) for method, path in actions}, "each admin route needs an action"
