@@ -220,6 +220,9 @@ void ShardAsks::outcome(Now now, std::uint64_t id, Outcome what, Outputs& out) {
       refusal->code = client::ABORTED;
       refusal->message = "the leader changed, and the request may have been stored: resend it unchanged";
     }
+    // The delay marks an unknown outcome (core/api/commit.cc). Even a conflict may follow the request's own first copy.
+    if (refusal->code == client::ABORTED && asked->may_be_proposed && std::holds_alternative<ShardAsk>(asked->body))
+      refusal->retry_after_ms = std::max(refusal->retry_after_ms, 200U);
   }
   if (auto* of_shard = std::get_if<ShardAsk>(&asked->body)) {
     const auto* frame = std::get_if<client::ServerFrame>(&what);

@@ -6,6 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/api/commit.h"
 #include "core/api/groups/managed_groups.h"
 #include "core/api/handlers.h"
 #include "core/api/issuers.h"
@@ -168,7 +169,7 @@ Task<RedeemedInvitation> redeem_invitation(Call& call, const std::string& token,
     invitation.add_used_by(handle);
     CHASQUI_ASSERT(static_cast<std::uint32_t>(invitation.used_by_size()) <= invitation.max_uses() && !found.row.empty(),
                    "a use is counted only on a stored invitation that has one left");
-    const Result result = co_await call.try_ask(write_record(found.key, record.SerializeAsString(), &found.row));
+    const Result result = co_await commit(call, write_record(found.key, record.SerializeAsString(), &found.row));
     if (result.ok()) co_return redeemed;
     if (result.code() != client::ABORTED || call.now().mono >= deadline) co_await call.fail(result.frame.error());
     co_await call.sleep(static_cast<std::int64_t>(call.random().below(100)));  // others are registering too

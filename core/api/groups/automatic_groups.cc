@@ -8,6 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/api/commit.h"
 #include "core/api/groups/managed_groups.h"
 #include "core/api/handlers.h"
 #include "core/api/identity/identities.h"
@@ -68,9 +69,6 @@ Task<> edit_group_rule(Call& call, const std::string& name, const GroupRuleEdit&
   const ManagedGroupRow group = co_await resolve_managed_group(call, name);
   const bool admits = edit.is_default.value_or(false) || !edit.claim_value.value_or("").empty();
   if (admits) co_await mark_shards_for_group_rules(call);
-  // A round that timed out may have been stored. The shard ignores a later round that has the same audit entry.
-  Query audited(shard_of_key(shard::group_rules_key()));
-  add_audit(call, audited, edit.action, group.id.hex(), edit.detail);
   for (int round = 0; round < rounds_max; ++round) {
     const std::string stored = co_await get_row(call, shard::group_rules_key());
     auto record = decode<records::Record>(stored);
@@ -83,8 +81,8 @@ Task<> edit_group_rule(Call& call, const std::string& name, const GroupRuleEdit&
                          absl::StrCat(bounds::automatic_groups_max,
                                       " groups are default groups or follow a claim, which is the limit: unset one"));
     }
-    Query query = audited;
-    add_write(query, shard::group_rules_key(), record.SerializeAsString(), &stored);
+    Query query = write_record(shard::group_rules_key(), record.SerializeAsString(), &stored);
+    add_audit(call, query, edit.action, group.id.hex(), edit.detail);
     const bool is_written = co_await try_commit(call, std::move(query));
     if (is_written) co_return;
   }

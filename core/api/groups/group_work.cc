@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/api/commit.h"
 #include "core/api/entry_points.h"
 #include "core/api/groups/automatic_groups.h"
 #include "core/api/groups/managed_groups.h"

@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/access_log.h"
+#include "core/api/commit.h"
 #include "core/api/entry_points.h"
 #include "core/api/handlers.h"
 #include "core/api/handles.h"
@@ -50,8 +51,7 @@ Task<> replace_embedded_record(Call& call, const std::string& key, const std::st
   records::Record record;
   record.set_user(user.value());
   add_write(query, key, record.SerializeAsString(), &stored);
-  const Result result = co_await call.try_ask(std::move(query));
-  if (!result.ok() && result.code() != client::ABORTED) co_await call.fail(result.frame.error());
+  co_await try_commit(call, std::move(query));
 }
 
 // For a user outside cell 0 whom a record names. The ID of the result is 0 if the account can never be created.

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "core/api/access_log.h"
 #include "core/api/accounts/suggested_handle.h"
+#include "core/api/commit.h"
 #include "core/api/handlers.h"
 #include "core/api/handles.h"
 #include "core/api/rows.h"
@@ -96,12 +97,6 @@ void add_sign_on_write(Call& call, Query& transaction, const SignOn& sign_on) {
   *record.mutable_sign_on() = sign_on.state;
   record.mutable_sign_on()->set_version(call.random().next_64());
   add_write(transaction, sign_on_key(call, sign_on.user), record.SerializeAsString(), &sign_on.stored);
-}
-
-Task<bool> try_commit(Call& call, Query transaction) {
-  const Result result = co_await call.try_ask(std::move(transaction));
-  if (!result.ok() && result.code() != client::ABORTED) co_await call.fail(result.frame.error());
-  co_return result.ok();
 }
 
 Task<IdentityLookup> look_up_identity(Call& call, const std::string& identity) {

@@ -36,8 +36,6 @@ struct SignOn {
 Task<SignOn> read_sign_on(Call& call, UserId user);
 // The transaction fails with ABORTED if the record has changed since it was read.
 void add_sign_on_write(Call& call, Query& transaction, const SignOn& sign_on);
-// Returns false after ABORTED, and fails the call after any other error.
-Task<bool> try_commit(Call& call, Query transaction);
 
 struct IdentityLookup {
   [[nodiscard]] bool is_linked() const { return holder.account.row.security().identity() == identity; }

@@ -4,6 +4,7 @@
 // the provider's code, which may expire within a minute, so the user has nothing left to type by then.
 
 #include "core/api/access_log.h"
+#include "core/api/commit.h"
 #include "core/api/handlers.h"
 #include "core/api/identity/identities.h"
 #include "core/base/digest.h"

@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/accounts/display_names.h"
+#include "core/api/commit.h"
 #include "core/api/entry_points.h"
 #include "core/api/handlers.h"
 #include "core/api/handles.h"
@@ -162,7 +163,7 @@ Task<ScimCreation> try_create_scim(Call& call, const state::Scim& wanted) {
   CHASQUI_ASSERT(shard::has_consistent_scim(security), "an inactive account begins suspended");
   if (!identity.empty()) index_account_grant(call, edit.query, own.user);
   add_sign_on_write(call, edit.query, own);
-  const Result result = co_await call.try_ask(edit.query);
+  const Result result = co_await commit(call, edit.query);
   if (!result.ok() && result.code() != client::ABORTED && result.code() != client::ALREADY_EXISTS)
     co_await call.fail(result.frame.error());
   creation.user = own.user;

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/access_log.h"
 #include "core/api/accounts/display_names.h"
+#include "core/api/commit.h"
 #include "core/api/entry_points.h"
 #include "core/api/field_limits.h"
 #include "core/api/groups/automatic_groups.h"
@@ -72,7 +73,7 @@ Task<> advance_creation(Call& call, const IdentityLookup& lookup, const External
   edit->mutable_actor()->set_time_ms(call.now().wall.ms);
   add_sign_on_write(call, edit.query, sign_on);
   add_access_entry(call, edit.query, "account.register", lookup.handle, "single sign-on");
-  const Result result = co_await call.try_ask(edit.query);
+  const Result result = co_await commit(call, edit.query);
   if (!result.ok() && result.code() != client::ABORTED && result.code() != client::ALREADY_EXISTS)
     co_await call.fail(result.frame.error());
 }

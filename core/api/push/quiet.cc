@@ -12,6 +12,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/api/commit.h"
 #include "core/api/handlers.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
@@ -100,7 +101,7 @@ Task<> change_quiet(Call& call, QuietPart part, client::Quiet wanted, QuietStatu
     log::SetQuiet& command = *query.body.mutable_command()->mutable_set_quiet();
     command.set_user(call.caller.id.value());
     command.set_quiet(next.SerializeAsString());
-    const Result result = co_await call.try_ask(std::move(query));
+    const Result result = co_await commit(call, std::move(query));
     if (result.ok()) {
       co_await describe_quiet(call, next, response);
       co_return;
