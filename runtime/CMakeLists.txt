@@ -5,7 +5,7 @@ find_package(pugixml REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(CLI11 CONFIG)
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
-find_package(ICU REQUIRED COMPONENTS uc)
+find_package(ICU REQUIRED COMPONENTS uc i18n)
 find_library(CJOSE_LIBRARY cjose REQUIRED)  # Its pkg-config file needs libjansson-dev, which nothing here uses.
 find_library(UTF8PROC_LIBRARY utf8proc REQUIRED)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
@@ -20,7 +20,7 @@ chasqui_library(runtime SUBDIRS base cluster reactor telemetry
   TEST_LABELS threads TEST_DEPS OpenSSL::SSL
   DEPS core_node core_restore core_backup PkgConfig::ZSTD storage net build_version web_files spdlog::spdlog tomlplusplus::tomlplusplus
   ${UTF8PROC_LIBRARY} PkgConfig::SYSTEMD PkgConfig::PROMETHEUS PkgConfig::CURL pugixml::pugixml absl::time
-  Boost::json PkgConfig::SODIUM OpenSSL::Crypto ${CJOSE_LIBRARY} ICU::uc ZLIB::ZLIB)
+  Boost::json PkgConfig::SODIUM OpenSSL::Crypto ${CJOSE_LIBRARY} ICU::uc ICU::i18n ZLIB::ZLIB)
 
 add_subdirectory(commands)
 chasqui_program(chasquid SOURCES chasquid/huge_pages.cc chasquid/main.cc DEPS runtime runtime_commands)

@@ -1,5 +1,7 @@
 #include "runtime/services/push/time_zones.h"
 
+#include <unicode/timezone.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
@@ -33,6 +35,29 @@ bool has_zone_file(const std::string& name) {
   return std::filesystem::is_regular_file(root / name, error);
 }
 
+icu::UnicodeString canonical_zone(const icu::UnicodeString& name) {
+  icu::UnicodeString canonical;
+  UErrorCode error = U_ZERO_ERROR;
+  icu::TimeZone::getCanonicalID(name, canonical, error);
+  return canonical;
+}
+
+// Returns the name under which the database has this zone, or an empty string. Browsers report former names such as
+// Asia/Calcutta, which some distributions do not install. ICU supplies only names, because its rules are older.
+std::string installed_zone(const std::string& name) {
+  if (name == "UTC" || has_zone_file(name)) return name;
+  if (name.find('/') == std::string::npos) return {};  // ICU takes BST for Bangladesh.
+  const icu::UnicodeString wanted = icu::UnicodeString::fromUTF8(name);
+  for (std::int32_t i = 0; i < icu::TimeZone::countEquivalentIDs(wanted); ++i) {
+    const icu::UnicodeString equivalent = icu::TimeZone::getEquivalentID(wanted, i);
+    std::string alias;
+    equivalent.toUTF8String(alias);
+    // Another place with equal rules may have changed them since.
+    if (canonical_zone(equivalent) == canonical_zone(wanted) && has_zone_file(alias)) return alias;
+  }
+  return {};
+}
+
 }  // namespace
 
 absl::StatusOr<api::ExternalResponse> find_zone_offsets(const api::ExternalRequest::ZoneOffsets& request) {
@@ -40,7 +65,8 @@ absl::StatusOr<api::ExternalResponse> find_zone_offsets(const api::ExternalReque
   if (!is_zone_name(name))
     return absl::InvalidArgumentError("time_zone is not an IANA name: pass one such as America/Lima");
   absl::TimeZone zone;
-  if ((name != "UTC" && !has_zone_file(name)) || !absl::LoadTimeZone(name, &zone)) {
+  const std::string installed = installed_zone(name);
+  if (installed.empty() || !absl::LoadTimeZone(installed, &zone)) {
     return absl::InvalidArgumentError(absl::StrCat("this server does not know the time zone ", name,
                                                    ": check its spelling, or ask the operator to update tzdata"));
   }
