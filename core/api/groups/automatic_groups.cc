@@ -11,7 +11,6 @@
 #include "core/api/commit.h"
 #include "core/api/groups/managed_groups.h"
 #include "core/api/handlers.h"
-#include "core/api/identity/identities.h"
 #include "core/api/rows.h"
 #include "core/base/bounds.h"
 #include "core/base/check.h"

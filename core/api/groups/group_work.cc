@@ -15,7 +15,6 @@
 #include "core/api/entry_points.h"
 #include "core/api/groups/automatic_groups.h"
 #include "core/api/groups/managed_groups.h"
-#include "core/api/identity/identities.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/base/bounds.h"
