@@ -1,4 +1,4 @@
-// Recognizes the passwords that an attacker tries first. common_passwords/README.md describes the list.
+// Recognizes the passwords that an attacker tries first. runtime/data/common_passwords/README.md describes the list.
 #pragma once
 
 #include <string_view>

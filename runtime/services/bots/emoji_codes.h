@@ -1,4 +1,5 @@
-// Replaces Slack's emoji codes, such as ":tada:", in linear time. emoji_codes/README.md describes the data.
+// Replaces Slack's emoji codes, such as ":tada:", in linear time. runtime/data/emoji_codes/README.md describes the
+// data.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // Decodes the character references of HTML5, such as "&amp;" and "&#38;", in linear time.
-// html_references/README.md describes the data.
+// runtime/data/html_references/README.md describes the data.
 #pragma once
 
 #include <cstdint>
