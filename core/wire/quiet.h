@@ -1,7 +1,7 @@
 // The rules of do-not-disturb and quiet hours (docs/decisions/0049-quiet-hours.md).
 //
-// The core has no time zone database, so the caller supplies the zone's offset. web/sdk/src/push/quiet.ts has the same rule
-// for devices, and core/node/api/alert_cases.txt tests both.
+// The core has no time zone database, so the caller supplies the zone's offset. web/sdk/src/push/quiet.ts has the same
+// rule for devices, and core/node/api/alert_cases.txt tests both.
 #pragma once
 
 #include <algorithm>

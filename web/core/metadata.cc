@@ -1,5 +1,5 @@
-// The command line's metadata removal (cli/media/camera_data.h) as a WebAssembly module for web/sdk/src/files/metadata.ts.
-// Offsets are doubles, which represent every file size exactly.
+// The command line's metadata removal (cli/media/camera_data.h) as a WebAssembly module for
+// web/sdk/src/files/metadata.ts. Offsets are doubles, which represent every file size exactly.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
