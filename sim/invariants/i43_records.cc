@@ -29,7 +29,8 @@ void Restores::check_record(const Key& key) {
     case Embedded: return expect_as_in(newest(key.shard), key, "an application's ID names an outdated account");
     case Issued: return expect_as_in(newest(key.shard), key, "the list of an issuer's grants is outdated");
     case GroupRules: return expect_as_in(newest(key.shard), key, "a default group or a claim's group is outdated");
-    case GroupWork: return expect(is_restored || !fact_.captured->get(key.bytes), key.bytes, "work on groups is lost");
+    case Work:
+    case GroupWork: return expect(is_restored || !fact_.captured->get(key.bytes), key.bytes, "queued work is lost");
     case Cancelled: return expect_as_in(fact_.captured, key, "the cancellation of a sign-up is lost");
     case Requests: return expect_as_in(fact_.captured, key, "an Idempotency-Key is forgotten, or names a lost event");
     case Settings: {
