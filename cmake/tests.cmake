@@ -95,6 +95,9 @@ function(chasqui_test name)
     list(APPEND properties RUN_SERIAL ON)
   endif()
   include(GoogleTest)
-  gtest_discover_tests(${name} DISCOVERY_TIMEOUT 120 DISCOVERY_MODE PRE_TEST TEST_PREFIX "${prefix}"
+  if(prefix)  # CMake 3.31 warns of an empty one.
+    list(PREPEND prefix TEST_PREFIX)
+  endif()
+  gtest_discover_tests(${name} DISCOVERY_TIMEOUT 120 DISCOVERY_MODE PRE_TEST ${prefix}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} PROPERTIES ${properties})
 endfunction()
