@@ -35,6 +35,13 @@ Task<ExternalResponse> external(Call& call, const ExternalRequest& request) {
   co_return response;
 }
 
+Task<> require_sso(Call& call) {
+  const bool is_configured = !call.policy().sso_issuer.empty();
+  if (!is_configured)
+    co_await call.fail(client::FAILED_PRECONDITION,
+                       "this server has no single sign-on: the operator can set oidc.issuer");
+}
+
 Task<> check_size(Call& call, const char* name, const std::string& value, std::size_t bytes_max) {
   const std::size_t size = value.size();
   if (size > bytes_max)

@@ -31,6 +31,9 @@ Task<> reject_stranger(Call& call, const shard::Refused& why);
 // Counts a change of a setting, and any picture that it stores, against the rate limits of the caller's device.
 Task<> charge_setting(Call& call, std::uint64_t picture_bytes = 0);
 
+// Fails the call unless single sign-on is configured.
+Task<> require_sso(Call& call);
+
 // Fails the call if `value` is too long. The limits of plain request fields belong in field_limits.cc instead.
 Task<> check_size(Call& call, const char* name, const std::string& value, std::size_t bytes_max);
 

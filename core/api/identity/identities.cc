@@ -210,13 +210,6 @@ Task<std::string> free_handle(Call& call, const ExternalResponse& claims) {
   co_return handle;
 }
 
-Task<> require_sso(Call& call) {
-  const bool is_configured = !call.policy().sso_issuer.empty();
-  if (!is_configured)
-    co_await call.fail(client::FAILED_PRECONDITION,
-                       "this server has no single sign-on: the operator can set oidc.issuer");
-}
-
 Task<> keep_own_last_login(Call& call, const StoredAccount& account) {
   const bool has_other_login = shard::has_password(account.row) && call.policy().password_login;
   if (account.id != call.caller.id || account.row.security().identity().empty() || has_other_login) co_return;

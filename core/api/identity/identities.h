@@ -67,8 +67,6 @@ Task<IdentityMatch> match_identity(Call& call, const VerifiedIdentity& verified)
 // The claims only suggest a handle. An existing account with that handle is never used.
 Task<std::string> free_handle(Call& call, const ExternalResponse& claims);
 
-// Fails the call if the server has no identity provider.
-Task<> require_sso(Call& call);
 // Fails the call if `account` is the caller's own, and its identity is the only way to log in to it.
 Task<> keep_own_last_login(Call& call, const StoredAccount& account);
 // Fails the call with ALREADY_EXISTS.
