@@ -92,6 +92,7 @@ void ShardJobs::set_attention(Now now, UserId user, DeviceId device, bool is_act
 
 void ShardJobs::trigger(ShardId shard, Key key, std::int64_t delay_ms) {
   if (shards_.led(shard) == nullptr) return;
+  if (key.user && shard_of(key.user, config_.shards) != shard) return;  // A peer's transaction can name any user.
   Job& job = jobs_[shard][key];
   if (job.task != 0) {
     job.runs_again = true;
