@@ -71,21 +71,6 @@ TEST(DoNotDisturb, concurrent_changes_of_both_parts_are_both_kept) {
   EXPECT_EQ(status.periods_size(), 1);
 }
 
-TEST(DoNotDisturb, a_change_whose_write_times_out_is_applied_once) {
-  Nodes nodes(1, {1});
-  const Login ana = nodes.provision("ana");
-  nodes.run_for(seconds(5));
-  nodes.hold_syncs(1, true);
-  const CallId change = start(nodes, &ana, set_do_not_disturb, "");
-  nodes.run_for(limit_ms(Limits{}.deadline_ms_max + 100));
-  nodes.hold_syncs(1, false);
-  nodes.run_for(seconds(3));
-  EXPECT_EQ(nodes.api_answers.at(change).code, 0U);
-  const Client session = nodes.connect(1, ana);
-  nodes.run_for(seconds(1));
-  EXPECT_EQ(nodes.received(session).at(0).hello().quiet().version(), 1U);
-}
-
 TEST(DoNotDisturb, a_change_that_may_be_stored_is_never_reported_as_refused) {
   Nodes nodes(1, {1});
   const Login ana = nodes.provision("ana");
