@@ -9,10 +9,23 @@ import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
 
 const described = /\bfileDesc\("([^"]+)"/;
 
+// Fields are most of a descriptor, so each becomes a tuple. The page uses no protobuf JSON, and needs no `jsonName`.
+function fieldTuple(field) {
+  const { name, number, type, typeName, label, proto3Optional, options } = field;
+  if (options) throw new Error(`the field ${name} has options: add them to describe.js and src/described.ts`);
+  const oneof = Object.hasOwn(field, 'oneofIndex') ? field.oneofIndex + 1 : 0;
+  const tuple = [name, number, type, typeName, label - 1, oneof, Number(proto3Optional)];
+  while (!tuple.at(-1)) tuple.pop();
+  return JSON.stringify(tuple);
+}
+
 // As an object literal, without what is empty.
 function literal(value) {
   if (Array.isArray(value)) return `[${value.map(literal).join()}]`;
   if (typeof value !== 'object') return JSON.stringify(value);
+  if (value.$typeName === 'google.protobuf.FieldDescriptorProto') return fieldTuple(value);
+  // Only the client core reads the journal. Its messages keep their places, because generated code uses the indexes.
+  if (value.name?.startsWith('Journal') && value.field) return literal({ name: value.name });
   const said = Object.entries(value).filter(
     ([name, one]) => name !== '$typeName' && one !== undefined && !(Array.isArray(one) && one.length === 0),
   );

@@ -4,8 +4,15 @@ import type { DescriptorProto, EnumDescriptorProto, FileDescriptorProto } from '
 
 type Said<Whole> = Partial<Whole> & { name: string };
 
-function message({ nestedType = [], enumType = [], ...said }: Said<DescriptorProto>): DescriptorProto {
-  const whole = { field: [], oneofDecl: [], extension: [], ...said };
+type FieldTuple = [string, number, number, string?, number?, number?, number?];
+
+// The inverse of fieldTuple() in describe.js.
+function fieldOf([name, number, type, typeName, label = 0, oneof, isOptional]: FieldTuple): object {
+  const field = { name, number, type, typeName, label: label + 1, proto3Optional: isOptional === 1 };
+  return oneof ? { ...field, oneofIndex: oneof - 1 } : field;
+}
+function message({ field = [], nestedType = [], enumType = [], ...said }: Said<DescriptorProto>): DescriptorProto {
+  const whole = { oneofDecl: [], extension: [], ...said, field: (field as unknown as FieldTuple[]).map(fieldOf) };
   return { ...whole, nestedType: nestedType.map(message), enumType: enumType.map(enumeration) } as never;
 }
 function enumeration(said: Said<EnumDescriptorProto>): EnumDescriptorProto {

@@ -19,6 +19,9 @@ chasqui_use_ccache(${root})
 add_compile_options(-ffunction-sections -fdata-sections -ffile-prefix-map=${libraries}/= -ffile-prefix-map=${root}/=
   -ffile-prefix-map=${CMAKE_BINARY_DIR}/=)
 add_compile_definitions(NDEBUG)
+# Nothing needs run-time type information, and the first page load would include it.
+add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-fno-rtti>)
+add_compile_definitions(GOOGLE_PROTOBUF_NO_RTTI)
 
 # ------------------------------------------------------------------------------------------------------ the libraries
 
