@@ -11,7 +11,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/meta/moves.h"
+#include "core/meta/move.h"
 #include "core/meta/placement.h"
 #include "proto/state.pb.h"
 

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "core/meta/moves.h"
 #include "core/meta/test_map.h"
 
 namespace chasqui::meta::map_shard_test {

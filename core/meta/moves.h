@@ -15,27 +15,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <vector>
 
+#include "core/meta/move.h"
 #include "core/meta/placement.h"
 #include "proto/state.pb.h"
 
 namespace chasqui::meta {
-
-enum class Life : std::uint8_t {
-  Fit,
-  Unfit,  // it is up, and wants no more: it stops, its disk is full or slow, its clock is wrong
-  Away,
-  Gone,  // away for so long that its shards shall lie elsewhere
-};
-
-using LifeOf = std::function<Life(NodeId)>;
-
-struct Move {
-  ShardId shard;
-  std::vector<NodeId> replicas;  // as Placement::replicas_of() shall say
-};
 
 struct Moves {
   std::vector<Move> next;     // each of another shard
