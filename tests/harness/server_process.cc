@@ -83,6 +83,18 @@ class Socket {
   [[nodiscard]] bool connect(const sockaddr* address, socklen_t size) const {
     return ::connect(fd_, address, size) == 0;
   }
+  // Connects to the admin socket in `data_dir`, and sends one command. Sets errno on failure.
+  [[nodiscard]] bool send_admin_command(const std::string& data_dir, const std::string& command) const {
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    const std::string path = data_dir + "/admin.sock";
+    if (path.size() >= sizeof address.sun_path) {
+      errno = ENAMETOOLONG;
+      return false;
+    }
+    std::memcpy(address.sun_path, path.c_str(), path.size() + 1);
+    return connect(reinterpret_cast<const sockaddr*>(&address), sizeof address) && send(command + "\n");
+  }
   [[nodiscard]] bool send(std::string_view bytes) const {
     return ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(bytes.size());
   }
@@ -274,13 +286,8 @@ absl::Status ServerProcess::stop() {
 absl::StatusOr<std::vector<client::Credentials>> ServerProcess::provision(std::uint64_t count,
                                                                           const std::string& prefix) const {
   const Socket socket(AF_UNIX);
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
   const std::string path = data_dir_ + "/admin.sock";
-  if (path.size() >= sizeof address.sun_path) return absl::InvalidArgumentError(path + ": too long for a socket");
-  std::memcpy(address.sun_path, path.c_str(), path.size() + 1);
-  if (!socket.connect(reinterpret_cast<const sockaddr*>(&address), sizeof address) ||
-      !socket.send(absl::StrCat("provision ", count, " ", prefix, "\n"))) {
+  if (!socket.send_admin_command(data_dir_, absl::StrCat("provision ", count, " ", prefix))) {
     return absl::UnavailableError(absl::StrCat(path, ": ", std::strerror(errno)));
   }
   std::vector<client::Credentials> users;
@@ -307,13 +314,7 @@ absl::StatusOr<std::vector<client::Credentials>> ServerProcess::provision(std::u
 
 std::string ServerProcess::admin(const std::string& command) const {
   const Socket socket(AF_UNIX);
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  const std::string path = data_dir_ + "/admin.sock";
-  if (path.size() >= sizeof address.sun_path) return "";
-  std::memcpy(address.sun_path, path.c_str(), path.size() + 1);
-  if (!socket.connect(reinterpret_cast<const sockaddr*>(&address), sizeof address) || !socket.send(command + "\n"))
-    return "";
+  if (!socket.send_admin_command(data_dir_, command)) return "";
   socket.set_receive_timeout(std::chrono::seconds(30));  // the server may hang
   std::string response;
   while (!response.ends_with('\n')) {

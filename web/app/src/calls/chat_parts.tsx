@@ -9,8 +9,7 @@ import { Icon, IconButton } from '../views/icon.js';
 import { watchNames } from '../watch.js';
 import { startCall } from './begin.js';
 import { callLine, callTexts } from './texts.js';
-
-const ringMs = 45_000;
+import { ringMs } from '../../../sdk/src/calls/ring_time.js';
 
 function canCall(conversation: Conversation): boolean {
   watchNames();

@@ -11,9 +11,9 @@ import {
   type CallUpdate,
 } from '../gen/proto/client_pb.js';
 import type { Parents } from '../chat/parents.js';
+import { ringMs } from './ring_time.js';
 
 const callsMax = 64; // twice as many as the core tracks
-const ringMs = 45_000;
 
 type Conversation = Parents['conversation'];
 
