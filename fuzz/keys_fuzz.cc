@@ -18,6 +18,7 @@ std::string made_again(const chasqui::keys::Parsed& key) {
     case keys::Kind::Account: return keys::account(key.shard, key.user);
     case keys::Kind::Revocations: return keys::revocations(key.shard, key.user);
     case keys::Kind::Record: return keys::record(key.shard, key.table, key.name);
+    case keys::Kind::Settings: return keys::settings(key.shard, key.user);
     case keys::Kind::Picture: return keys::picture(key.shard, key.user);
     case keys::Kind::Device: return keys::device(key.shard, key.user, DeviceId(key.number));
     case keys::Kind::Index: return keys::index(key.shard, key.user, key.conversation);

@@ -77,6 +77,7 @@ enum class Concern : std::uint32_t {
   Calls = 170,
   ArchivePlan = 180,
   Archives = 181,
+  Settings = 190,
 };
 
 __extension__ using Wide = unsigned __int128;

@@ -629,6 +629,23 @@ struct ChatObserved {
   std::uint32_t node = 0;
   const ChatObservation* observation = nullptr;
 };
+struct SettingRequested {
+  std::uint32_t node = 0;
+  std::uint32_t device = 0;
+  std::uint64_t incarnation = 0;
+  UserId user;
+  std::uint64_t request = 0;
+  const client::Setting* expected = nullptr;  // what the server should store; null if it should refuse the request
+};
+struct SettingsHeld {  // a device's copy has changed, or the device has output the response to `request`
+  std::uint32_t node = 0;
+  std::uint32_t device = 0;
+  std::uint64_t incarnation = 0;
+  UserId user;
+  const client::AccountSettings* settings = nullptr;
+  std::uint64_t request = 0;
+  const client::ServerFrame* response = nullptr;
+};
 struct SessionObserved {
   std::uint32_t node = 0;
   const SessionObservation* observation = nullptr;
@@ -706,7 +723,6 @@ struct CellListed {
   bool is_open = false;
 };
 
-// A node's answer to a load balancer. It is probed only in plans with the knob local_ms.
 struct CallObserved {
   std::uint32_t device = 0;
   std::uint64_t incarnation = 0;
@@ -715,6 +731,7 @@ struct CallObserved {
   const client::CallUpdate* update = nullptr;
   bool sees_all_steps = false;  // of a final state: no step of any call in this run is withheld or erased
 };
+// A node's answer to a load balancer. It is probed only in plans with the knob local_ms.
 struct ReadinessProbed {
   std::uint32_t node = 0;
   bool is_ready = false;
@@ -757,7 +774,7 @@ using FactKinds = std::variant<
     ReadinessProbed, GroupChanged, ReplicaErased, ReplicaMade, DecisionCompared, BackupRestored, LoneClockJumped,
     AccountCallMade, AccountCallAnswered, AccountRowFound, InvalidPayloadSent, BlobRowMissing, ApiSent, ApiRequested,
     ApiResponded, WebhookCalled, ShardRowsFound, PushServiceCalled, ChatObserved, HeartbeatLeft, ApiQueryLeft,
-    RecoveryChecked, RunContinued, SessionObserved, GrantsRetried, CallObserved>;
+    RecoveryChecked, RunContinued, SessionObserved, GrantsRetried, CallObserved, SettingRequested, SettingsHeld>;
 
 template <class Known, class Variant>
 constexpr bool is_kind_of = false;

@@ -69,6 +69,7 @@
 #include "sim/invariants/i66_cells.h"
 #include "sim/invariants/i67_locality.h"
 #include "sim/invariants/i68_calls.h"
+#include "sim/invariants/i69_account_settings.h"
 
 namespace chasqui::sim {
 
@@ -161,6 +162,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<Pushes>(model_, limits));
   invariants_.push_back(std::make_unique<ChatSettingsSync>(model_));
   invariants_.push_back(std::make_unique<QuietUsers>(model_));
+  invariants_.push_back(std::make_unique<AccountSettingsSync>(model_));
   if (cluster) invariants_.push_back(std::make_unique<Quiescence>());
   invariants_.push_back(std::make_unique<RecoveryPointsRestore>(model_));
   invariants_.push_back(std::make_unique<RestoredClusterServes>());

@@ -183,7 +183,8 @@
     "message that was already forwarded 5 times counts as 5. Excess requests fail with RESOURCE_EXHAUSTED.")           \
   X(forward_device_refill_ms, 12000, 1, "ms per forward", "Refill interval of `forward_device_burst`.")                \
   X(setting_device_burst, 60, 1000000, "requests",                                                                     \
-    "Burst of HideEvents, ChangeChat, SetGate, SetPrivacy, SetProfile and device management requests per device and "  \
+    "Burst of HideEvents, ChangeChat, SetGate, SetPrivacy, SetProfile, SetSetting and device management requests per " \
+    "device and "                                                                                                      \
     "node, together with the HTTP requests that make such changes. Excess requests fail with RESOURCE_EXHAUSTED.")     \
   X(setting_device_refill_ms, 1000, 1, "ms per request", "Refill interval of `setting_device_burst`.")                 \
   X(ephemeral_device_burst, 10, 1000000, "requests",                                                                   \

@@ -97,6 +97,9 @@ std::string account(ShardId shard, UserId user) {
 std::string revocations(ShardId shard, UserId user) {
   return of_user(shard, user, 'r');
 }
+std::string settings(ShardId shard, UserId user) {
+  return of_user(shard, user, 's');
+}
 std::string picture(ShardId shard, UserId user) {
   return of_user(shard, user, 'p');
 }
@@ -279,6 +282,10 @@ std::optional<Parsed> parse(std::string_view key) {
     }
     if ((part == 'h' || part == 'p' || part == 'r') && rest.empty()) {
       parsed.kind = part == 'h' ? Kind::Account : part == 'p' ? Kind::Picture : Kind::Revocations;
+      return parsed;
+    }
+    if (part == 's' && rest.empty()) {
+      parsed.kind = Kind::Settings;
       return parsed;
     }
     if (part == 'd' && rest.size() == 4) {

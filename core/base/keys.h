@@ -27,6 +27,7 @@ namespace chasqui::keys {
 [[nodiscard]] std::string account(ShardId shard, UserId user);                                     // U user h
 [[nodiscard]] std::string picture(ShardId shard, UserId user);                                     // U user p
 [[nodiscard]] std::string revocations(ShardId shard, UserId user);                                 // U user r
+[[nodiscard]] std::string settings(ShardId shard, UserId user);                                    // U user s
 [[nodiscard]] std::string device(ShardId shard, UserId user, DeviceId device);                     // U user d device
 [[nodiscard]] std::string index(ShardId shard, UserId user, const ConversationId& conversation);   // U user i conv
 [[nodiscard]] std::string version(ShardId shard, UserId user, Version version);                    // U user v version
@@ -86,14 +87,15 @@ enum class Kind : std::uint8_t {
   Picture,
   ClusterMap,
   Revocations,
-  Record
+  Record,
+  Settings
 };
 
 struct Parsed {
   Kind kind{};
   ShardId shard;
   ConversationId conversation;  // Header, Event, Index, Parked, Hidden, Expiry, Blob, UnnamedBlob, and of groups
-  // Account, Picture, Device, Index, Version, Parked, Hidden, Former, Sender, MemberCounts, Gate, Revocations
+  // Account, Picture, Device, Index, Version, Parked, Hidden, Former, Sender, MemberCounts, Gate, Revocations, Settings
   UserId user;
   // Event, Expiry: seq; Device, Sender: device; Version: version; Feed: Raft index; Parked: destination; Gate: other
   std::uint64_t number = 0;

@@ -54,7 +54,7 @@ Made any_key() {
                                 Kind::Handle, Kind::Feed, Kind::Numbers, Kind::Ingested, Kind::Parked, Kind::Hidden,
                                 Kind::Expiry, Kind::Group, Kind::GroupMarks, Kind::Former, Kind::Sender, Kind::Gate,
                                 Kind::MemberCounts, Kind::Blob, Kind::UnnamedBlob, Kind::Picture, Kind::ClusterMap,
-                                Kind::Revocations, Kind::Record);
+                                Kind::Revocations, Kind::Record, Kind::Settings);
   switch (made.kind) {
     case Kind::Header:
       made.conversation = any_conversation();
@@ -73,6 +73,10 @@ Made any_key() {
     case Kind::Revocations:
       made.user = any_user();
       made.key = revocations(made.shard, made.user);
+      break;
+    case Kind::Settings:
+      made.user = any_user();
+      made.key = settings(made.shard, made.user);
       break;
     case Kind::Picture:
       made.user = any_user();

@@ -71,9 +71,10 @@ constexpr std::uint32_t cells = 15;
 constexpr std::uint32_t renewal_relay = 15;
 constexpr std::uint32_t direct_blobs = 15;
 constexpr std::uint32_t calls = 16;
-constexpr std::uint32_t identities = 17;     // peers and archives are matched by the cluster's generated identity
-constexpr std::uint32_t repairs = 17;        // state that was sent once is sent again after a fault
-constexpr std::uint32_t lost_accounts = 17;  // groups and blocks refuse an account that a restore has lost
-constexpr std::uint32_t newest = 17;         // that this program applies
+constexpr std::uint32_t identities = 17;        // peers and archives are matched by the cluster's generated identity
+constexpr std::uint32_t repairs = 17;           // state that was sent once is sent again after a fault
+constexpr std::uint32_t lost_accounts = 17;     // groups and blocks refuse an account that a restore has lost
+constexpr std::uint32_t account_settings = 17;  // an account has key-value settings
+constexpr std::uint32_t newest = 17;            // that this program applies
 
 }  // namespace chasqui::levels

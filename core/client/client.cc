@@ -118,6 +118,7 @@ MonoTime ClientImpl::next_deadline() const {
   next = earlier(next, identity_.next_deadline(now_));
   if (const MonoTime hidden = hidden_.next_deadline(); hidden > now_) next = earlier(next, hidden);
   if (const MonoTime watch = watching_.next_deadline(); watch > now_) next = earlier(next, watch);
+  if (const MonoTime retry = settings_.next_deadline(); retry > now_) next = earlier(next, retry);
   if (marks_at_ > now_) next = earlier(next, marks_at_);
   next = earlier(next, marks_again_at_);
   if (logging_out_ && logout_at_ > now_) next = earlier(next, logout_at_);
@@ -173,6 +174,7 @@ void ClientImpl::end(MonoTime now, GoAway::Reason reason, std::string message, O
   lose(now, Duration{}, false, true, out);
   link_.end();
   for (const Call& call : std::exchange(calls_, {})) refuse(call, absl::UnavailableError("the session has ended"), out);
+  settings_.fail_all(absl::UnavailableError("the session has ended"), out);
   out.happenings.emplace_back(Ended{reason, std::move(message)});
 }
 
@@ -198,25 +200,6 @@ void ClientImpl::mark_read(Now now, const ConversationId& conversation, Seq seq,
 void ClientImpl::mark_shown(Now now, const ConversationId& conversation, Seq seq, Outputs& out) {
   inbox_.mark_shown(conversation, seq);
   pump(now, out);
-}
-
-std::uint64_t ClientImpl::look_up(Now now, std::string handle, Outputs& out) {
-  ClientFrame asked;
-  asked.mutable_lookup()->set_handle(std::move(handle));
-  return ask(now, Asked::Lookup, {}, std::move(asked), out);
-}
-
-std::uint64_t ClientImpl::look_up(Now now, UserId user, Outputs& out) {
-  ClientFrame asked;
-  asked.mutable_lookup()->set_user(user.value());
-  return ask(now, Asked::Lookup, {}, std::move(asked), out);
-}
-
-std::uint64_t ClientImpl::look_up_with_picture(Now now, UserId user, Outputs& out) {
-  ClientFrame asked;
-  asked.mutable_lookup()->set_user(user.value());
-  asked.mutable_lookup()->set_picture(true);
-  return ask(now, Asked::Lookup, {}, std::move(asked), out);
 }
 
 std::uint64_t ClientImpl::history(Now now, const ConversationId& conversation, Seq after, std::uint32_t limit,
@@ -269,10 +252,15 @@ void ClientImpl::pump(Now now, Outputs& out) {
   if (is_connected()) {
     name_those_due(now.mono);
     if (!config_.fetch_events) sync_.wait_for_nothing();
+    if (std::optional<ClientFrame> wanted = settings_.advance(now.mono, out)) {
+      wanted->set_request_id(request(now.mono, Asked::Settings));
+      frames_.push_back(*std::move(wanted));
+    }
     say_requests(now.mono);
     say_sends_and_fetches(now.mono);
     want_files(now.mono, out);
-    if (sync_.complete(!inbox_.is_verifying() && !hidden_.is_lacking() && requests_.count(Asked::Probe) == 0))
+    if (sync_.complete(!inbox_.is_verifying() && !hidden_.is_lacking() && settings_.is_current() &&
+                       requests_.count(Asked::Probe) == 0))
       out.happenings.emplace_back(Synced{});
   }
   if (config_.takes_calls) advance_calls(now.mono, out);

@@ -248,6 +248,7 @@ struct Outputs {
   std::optional<LogTime> erase_before = {};
   std::optional<Quiet> quiet = {};            // Client::quiet() has changed
   std::vector<CallUpdate> call_updates = {};  // in order
+  bool settings_changed = false;              // Client::settings() has another version
 };
 
 class Client {
@@ -309,6 +310,8 @@ class Client {
   [[nodiscard]] virtual ChatSettings chat_settings(const ConversationId& /*conversation*/) const { return {}; }
   // The account's do-not-disturb and quiet hours, as the server last reported them.
   [[nodiscard]] virtual Quiet quiet() const { return {}; }
+  // The account's settings, as the server last reported them. To change one, pass a SetSetting to request().
+  [[nodiscard]] virtual const AccountSettings& settings() const { return AccountSettings::default_instance(); }
   // An estimate that also works offline, by the last known difference between the clocks.
   [[nodiscard]] virtual WallTime server_time(Now now) const { return now.wall; }
   // Starts, answers or ends a voice or video call (calls.h). It needs Config::takes_calls.
@@ -322,6 +325,7 @@ class Client {
   // Sends a request that involves no client state, as soon as there is a session. Exactly one entry of
   // Outputs::responses has the returned number. The request is neither journaled nor retried: after Unavailable or
   // Aborted, it may have been applied. The frames that this class manages, such as Send, get InvalidArgument.
+  // SetSetting and GetSettings are exceptions: they are retried, and changes keep their order (settings_sync.h).
   virtual std::uint64_t request(Now /*now*/, const ClientFrame& /*frame*/, Outputs& out) {
     out.responses.push_back({0, absl::UnimplementedError("this subclass of Client does not override request()"), {}});
     return 0;

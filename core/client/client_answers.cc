@@ -92,6 +92,10 @@ bool ClientImpl::on_frame(MonoTime now, const ServerFrame& frame, Outputs& out) 
     if (is_connected() && frame.quiet().version() > quiet_.version()) on_quiet(frame.quiet(), out);
     return true;
   }
+  if (frame.has_settings_update() && frame.request_id() == 0) {
+    if (is_connected()) settings_.on_update(frame.settings_update(), out);
+    return true;
+  }
   if (frame.body_case() == ServerFrame::BODY_NOT_SET) return true;  // of a later protocol
   const std::optional<Request> request = requests_.take(frame.request_id());
   if (!request) return true;  // answers what we no longer ask
@@ -164,6 +168,7 @@ bool ClientImpl::on_answer(MonoTime now, const Request& request, const ServerFra
     case Asked::CallCheck:
       phone_.on_page(call_context(now), request.conversation, frame.history());
       return frame.has_history();
+    case Asked::Settings: return settings_.on_response(frame, out);
     case Asked::Search: return frame.has_history() && on_search_page(request, frame.history(), out);
     case Asked::Marks: {
       if (!frame.has_marks()) return false;
@@ -280,6 +285,7 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
   out.happenings.emplace_back(Connected{epoch_});
   on_cutoff(now, hello.erase_before_ms(), out);
   on_quiet(hello.quiet(), out);  // even a lower version, because the server may have been restored
+  settings_.on_hello(hello.is_link() ? 0 : hello.settings_version(), out);
   if (started->restored) {
     inbox_.verify_all(sync_.epoch());
     forget_server_state();
@@ -448,6 +454,7 @@ bool ClientImpl::on_error(MonoTime now, const Request& request, const Error& err
                        retry_time(now, error), to_status(error));
       hidden_.take_changes(out.chat_changes);
       return true;
+    case Asked::Settings: settings_.on_error(error, to_status(error), retry_time(now, error)); return true;
     case Asked::CallCheck: return true;  // it is repeated anyway
     case Asked::Watch: watching_.on_error(retry_time(now, error)); return true;
     case Asked::Lookup:

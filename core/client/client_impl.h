@@ -30,6 +30,7 @@
 #include "core/client/receipts.h"
 #include "core/client/requests.h"
 #include "core/client/server_clock.h"
+#include "core/client/settings_sync.h"
 #include "core/client/sync.h"
 #include "core/client/timers.h"
 #include "core/client/unread.h"
@@ -75,6 +76,7 @@ class ClientImpl final : public Client {
     return hidden_.settings(conversation);
   }
   [[nodiscard]] Quiet quiet() const override { return quiet_; }
+  [[nodiscard]] const AccountSettings& settings() const override { return settings_.settings(); }
   [[nodiscard]] WallTime server_time(Now now) const override { return clock_.at(now); }
   absl::Status call(Now now, const CallCommand& command, Outputs& out) override;
   void watch(Now now, std::vector<UserId> users, Outputs& out) override;
@@ -246,6 +248,7 @@ class ClientImpl final : public Client {
   Timers<std::pair<ConversationId, OutboxSeq>> naming_;         // until when names are waited for
   ServerClock clock_;
   Quiet quiet_;
+  SettingsSync settings_{journal_};
   LogTime cutoff_{};            // the last Pong.erase_before_ms
   MonoTime cutoff_due_{};       // when to ask for it, even if the connection is too busy to need a Ping
   MonoTime now_{};              // of the last call: deadlines in the past are no deadlines

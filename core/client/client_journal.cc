@@ -51,6 +51,8 @@ std::string_view conversation_of(const JournalRecord& record) {
     case JournalRecord::kRenewal:
     case JournalRecord::kGeneration:
     case JournalRecord::kQuiet:
+    case JournalRecord::kSettings:
+    case JournalRecord::kSettingsUpdate:
     case JournalRecord::kSynced:
     case JournalRecord::BODY_NOT_SET: return {};
   }
@@ -63,6 +65,10 @@ absl::Status ClientImpl::replay(const JournalRecord& record) {
   if (record.body_case() == JournalRecord::BODY_NOT_SET) return absl::OkStatus();  // of a later program: skipped
   if (record.has_quiet()) {
     quiet_ = record.quiet();
+    return absl::OkStatus();
+  }
+  if (record.has_settings() || record.has_settings_update()) {
+    settings_.replay(record);
     return absl::OkStatus();
   }
   if (record.has_device()) identity_.replay(record.device());
@@ -132,6 +138,7 @@ std::vector<std::string> ClientImpl::compacted() const {
   inbox_.compact(records);
   hidden_.compact(records);
   if (quiet_.version() != 0) *records.emplace_back().mutable_quiet() = quiet_;
+  if (settings().version() != 0) *records.emplace_back().mutable_settings() = settings();
   if (!CHASQUI_CANARY("short_journal_lacks_gates")) gates_.compact(records);
   std::set<ConversationId> marked;  // after the positions, which bound them
   for (const ConversationId& conversation : acks_.conversations()) marked.insert(conversation);

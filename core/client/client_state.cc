@@ -77,6 +77,25 @@ bool ClientImpl::on_partial_text(MonoTime now, const PartialText& update, Output
   return true;
 }
 
+std::uint64_t ClientImpl::look_up(Now now, std::string handle, Outputs& out) {
+  ClientFrame asked;
+  asked.mutable_lookup()->set_handle(std::move(handle));
+  return ask(now, Asked::Lookup, {}, std::move(asked), out);
+}
+
+std::uint64_t ClientImpl::look_up(Now now, UserId user, Outputs& out) {
+  ClientFrame asked;
+  asked.mutable_lookup()->set_user(user.value());
+  return ask(now, Asked::Lookup, {}, std::move(asked), out);
+}
+
+std::uint64_t ClientImpl::look_up_with_picture(Now now, UserId user, Outputs& out) {
+  ClientFrame asked;
+  asked.mutable_lookup()->set_user(user.value());
+  asked.mutable_lookup()->set_picture(true);
+  return ask(now, Asked::Lookup, {}, std::move(asked), out);
+}
+
 std::uint64_t ClientImpl::ask_receipts(Now now, const ConversationId& conversation, Seq seq, Outputs& out) {
   ClientFrame asked;
   asked.mutable_ask_receipts()->set_conversation(conversation.str());
@@ -171,15 +190,18 @@ std::uint64_t ClientImpl::ask(Now now, Asked asked, const ConversationId& conver
                               Outputs& out) {
   Call call{++last_call_, asked, conversation, std::move(frame)};
   const std::uint64_t id = call.id;
+  const auto too_many_requests = [](std::size_t limit) {
+    return absl::ResourceExhaustedError(absl::StrCat(limit, " requests are already pending: try again later"));
+  };
   if (link_.state() == Link::State::Ended) {
     refuse(call, absl::UnavailableError("the session has ended"), out);
+  } else if (call.frame.has_set_setting() || call.frame.has_get_settings()) {
+    if (!settings_.add(id, call.frame)) refuse(call, too_many_requests(SettingsSync::requests_max), out);
   } else if (calls_.size() + requests_.count(Asked::Lookup) + requests_.count(Asked::History) +
                  requests_.count(Asked::Describe) + requests_.count(Asked::Receipts) + requests_.count(Asked::MarksOf) +
                  requests_.count(Asked::Generic) >=
              calls_max) {
-    refuse(call,
-           absl::ResourceExhaustedError(absl::StrCat(calls_max, " requests are already pending: try again later")),
-           out);
+    refuse(call, too_many_requests(calls_max), out);
   } else {
     calls_.push_back(std::move(call));
   }

@@ -32,6 +32,7 @@ void ClientImpl::check_invariants() const {
   CHASQUI_ASSERT(given_up_.empty() || !journal_.is_safe(given_up_.front().first),
                  "a refusal is told once it is synced");
   naming_.check_invariants();
+  settings_.check_invariants();
   journal_.check_invariants();
   link_.check_invariants();
   requests_.check_invariants();

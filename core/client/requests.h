@@ -37,6 +37,7 @@ enum class Asked : std::uint8_t {
   Receipts,
   Devices,
   ChangeDevice,
+  Settings,
   CallCheck,
   MarksOf,  // by the application
   Generic,  // Client::request(); the last one

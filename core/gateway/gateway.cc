@@ -367,6 +367,10 @@ std::optional<Gateway::OfShard> Gateway::greet(Now now, SessionId id, std::uint6
     session->quiet_version = hello.quiet().version();
     session->unsent_quiet.clear();
   }
+  if (hello.settings_version() >= session->settings_version) {
+    session->settings_version = hello.settings_version();
+    session->is_settings_version_unsent = false;
+  }
   answer(now, id, request_id, answer_frame, out);
   session = find(id);
   if (session != nullptr && session->state == Session::State::Live && !session->behind) tell_missed(now, *session, out);
@@ -475,6 +479,11 @@ void Gateway::tell_missed(Now now, Session& session, Outputs& out) {
   CHASQUI_ASSERT(session.state == Session::State::Live, "heads follow the answer to Hello");
   // It goes first, because it decides whether the missed messages alert.
   if (!session.unsent_quiet.empty()) send(now, session, std::exchange(session.unsent_quiet, {}), out);
+  if (std::exchange(session.is_settings_version_unsent, false)) {
+    client::ServerFrame frame;
+    frame.mutable_settings_update()->set_version(session.settings_version);
+    send(now, session, encode(frame), out);
+  }
   while (!session.missed.empty() && !session.behind) {
     CHASQUI_MARK("head_told");
     const auto first = session.missed.begin();

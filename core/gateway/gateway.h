@@ -97,6 +97,8 @@ class Gateway {
                   Outputs& out);
   // `quiet` is a client.Quiet. Sessions that already have its version or a later one are skipped.
   void quiet_changed(Now now, UserId user, const std::string& quiet, Outputs& out);
+  // The same for a client.SettingsUpdate.
+  void settings_changed(Now now, UserId user, const std::string& update, Outputs& out);
   // What the sessions of that shard lacked has been told.
   void caught_up(ShardId shard);
   void receipt(Now now, UserId to, const client::Receipt& receipt, Outputs& out);
@@ -198,7 +200,7 @@ class Gateway {
   void bad_frame(SessionId session, std::string_view message, Outputs& out);
   void forget(SessionId session);
   void check_registered(const Session& session) const;
-  void await_receipts(Session& session, const ConversationId& conversation, Seq own,
+  void await_receipts(Session& session, const ConversationId& conversation, Seq own, AwaitedReceipts::Source source,
                       std::optional<MonoTime> written_after);
   void await_receipts_of_history(Session& session, const client::HistoryPage& page);
   void await_receipts_of_push(Now now, Session& session, const ConversationId& conversation, Seq own);

@@ -34,6 +34,8 @@ void check_state(const Session& session) {
                  "only a session that is logged in watches");
   CHASQUI_ASSERT(session.unsent_quiet.empty() || session.state != Session::State::Live || session.behind,
                  "do-not-disturb waits only for a session that cannot take it");
+  CHASQUI_ASSERT(!session.is_settings_version_unsent || session.state != Session::State::Live || session.behind,
+                 "the version of the settings waits only for a session that cannot take it");
   CHASQUI_ASSERT(is_registered(session) || !session.is_leaving, "only a session that is logged in logs out");
   CHASQUI_ASSERT(!session.registered_unanswered || session.state == Session::State::Greeting,
                  "a session is registered again as soon as its Hello is answered");

@@ -17,13 +17,11 @@ constexpr Duration push_delay_max = seconds(20);
 // ------------------------------------------------------------------------------------------- what a session awaits
 
 void Gateway::await_receipts(Session& session, const ConversationId& conversation, Seq own,
-                             std::optional<MonoTime> written_after) {
+                             AwaitedReceipts::Source source, std::optional<MonoTime> written_after) {
   if (!conversation.is_group() && conversation.is_with_oneself()) return;
   const ShardId shard = shard_of(conversation, shards_);
   awaited_ -= session.awaited.size();
-  using Source = AwaitedReceipts::Source;
-  const bool is_news =
-      session.awaited.add(conversation, shard, own, written_after ? Source::Write : Source::MarksRequest);
+  const bool is_news = session.awaited.add(conversation, shard, own, source);
   awaited_ += session.awaited.size();
   // The refresh for a fault may have run before the gateway knew of this event.
   const bool follows_fault = is_news && written_after && *written_after < std::max(session.gap_at, leader_changed_at_);
@@ -32,24 +30,21 @@ void Gateway::await_receipts(Session& session, const ConversationId& conversatio
 
 void Gateway::await_receipts_of_history(Session& session, const client::HistoryPage& page) {
   const auto conversation = ConversationId::parse(page.conversation());
-  if (!conversation || (!conversation->is_group() && conversation->is_with_oneself())) return;
+  if (!conversation) return;
   const auto own = std::find_if(page.events().rbegin(), page.events().rend(),
                                 [&](const client::Event& event) { return UserId(event.sender()) == session.user; });
   if (own == page.events().rend()) return;
-  const ShardId shard = shard_of(*conversation, shards_);
-  awaited_ -= session.awaited.size();
-  session.awaited.add(*conversation, shard, Seq(own->seq()), AwaitedReceipts::Source::History);
-  awaited_ += session.awaited.size();
-  if (session.awaited.take_missing_backlog(*conversation)) mark_stale(session, shard);
+  await_receipts(session, *conversation, Seq(own->seq()), AwaitedReceipts::Source::History, std::nullopt);
 }
 
 void Gateway::await_receipts(SessionId id, const ConversationId& conversation, Seq own,
                              std::optional<MonoTime> written_after) {
-  if (Session* session = find(id)) await_receipts(*session, conversation, own, written_after);
+  const auto source = written_after ? AwaitedReceipts::Source::Write : AwaitedReceipts::Source::MarksRequest;
+  if (Session* session = find(id)) await_receipts(*session, conversation, own, source, written_after);
 }
 
 void Gateway::await_receipts_of_push(Now now, Session& session, const ConversationId& conversation, Seq own) {
-  await_receipts(session, conversation, own, now.mono + Duration{-push_delay_max.ns});
+  await_receipts(session, conversation, own, AwaitedReceipts::Source::Write, now.mono + Duration{-push_delay_max.ns});
 }
 
 void Gateway::note_receipts(Session& session, const client::ServerFrame& frame) {

@@ -13,17 +13,6 @@ namespace {
 
 using namespace std::string_view_literals;
 
-absl::Status check_shown_name(std::string_view name) {
-  if (!is_utf8(name) || has_control(name) || breaks_line(name)) {
-    return absl::InvalidArgumentError("a display name must be one line of UTF-8 without control characters");
-  }
-  if (points_in(name) > bounds::name_points_max) {
-    return absl::InvalidArgumentError(absl::StrCat("a display name can have at most ", bounds::name_points_max,
-                                                   " characters, but this one has ", points_in(name), ": shorten it"));
-  }
-  return absl::OkStatus();
-}
-
 absl::Status check_own_picture(std::string_view bytes) {
   if (bytes.size() > bounds::picture_bytes_max) {
     return absl::InvalidArgumentError(absl::StrCat("a profile picture can have at most ", bounds::picture_bytes_max,
@@ -35,6 +24,17 @@ absl::Status check_own_picture(std::string_view bytes) {
 
 }  // namespace
 
+absl::Status check_shown_name(const char* what, std::string_view name) {
+  if (!is_utf8(name) || has_control(name) || breaks_line(name)) {
+    return absl::InvalidArgumentError(absl::StrCat(what, " must be one line of UTF-8 without control characters"));
+  }
+  if (points_in(name) > bounds::name_points_max) {
+    return absl::InvalidArgumentError(absl::StrCat(what, " can have at most ", bounds::name_points_max,
+                                                   " characters, but this one has ", points_in(name), ": shorten it"));
+  }
+  return absl::OkStatus();
+}
+
 bool is_picture(std::string_view bytes) {
   const bool is_webp = bytes.starts_with("RIFF") && bytes.substr(0, 12).ends_with("WEBP") && bytes.size() > 12;
   return is_webp || bytes.starts_with("\xff\xd8\xff"sv) || bytes.starts_with("\x89PNG\r\n\x1a\n"sv);
@@ -42,7 +42,7 @@ bool is_picture(std::string_view bytes) {
 
 absl::Status tidy_profile(client::SetProfile& profile) {
   if (profile.has_name()) profile.set_name(std::string(without_blanks_around(profile.name())));
-  absl::Status status = check_shown_name(profile.name());
+  absl::Status status = check_shown_name("a display name", profile.name());
   status.Update(check_own_picture(profile.picture()));
   return status;
 }

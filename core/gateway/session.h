@@ -143,6 +143,8 @@ struct Session {
   // It has not been told its whole index yet: a row that moves between two pages is on neither, and told as a whole.
   bool is_paging = true;
   bool reads_private = false;  // SetPrivacy.read_receipts is off: nothing of others' reads is told to it
+  bool is_settings_version_unsent = false;
+  std::uint64_t settings_version = 0;  // the newest that it has been sent or will be sent
   std::uint64_t privacy_changes = 0;
   std::uint64_t quiet_version = 0;  // of the newest client.Quiet that it has been sent or will be sent
   std::string unsent_quiet;         // that setting's frame, while the session cannot take it

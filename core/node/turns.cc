@@ -232,6 +232,8 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
       if (shard::spec_of(work->key.job).reviews_polls) polls_.review(now, shard, work->key.user, out);
     } else if (auto* quiet = std::get_if<shard::QuietChanged>(&consequence)) {
       sessions_.tell_quiet(now, shard, *quiet, out);
+    } else if (auto* settings = std::get_if<shard::SettingsResult>(&consequence)) {
+      sessions_.tell_settings(now, shard, *settings, out);
     }
   }
 }

@@ -61,6 +61,10 @@ void reapply_account(Editor& editor, const Plan& plan, UserId user, Reapplied& c
       account.set_reads_private(latest->reads_private());
       account.set_privacy_changes(latest->privacy_changes());
       account.set_quiet(latest->quiet());
+      if (auto settings = plan.latest->store.get(keys::settings(shard, user)); settings && !plan.skips_deletions) {
+        account.set_settings_version(latest->settings_version());
+        effects.put(keys::settings(shard, user), *std::move(settings));
+      }
       if (!plan.skips_deletions && latest->name().empty()) account.clear_name();
       if (!plan.skips_deletions && latest->picture_hash().empty()) {
         account.clear_picture_hash();

@@ -81,6 +81,7 @@ std::optional<log::Command> select_behind_gap(const log::Command& command) {
 void drop_preconditions(const State& latest, ShardId shard, log::Command& command) {
   if (command.has_set_credential()) command.mutable_set_credential()->clear_verified_credential();
   if (command.has_delete_account()) command.mutable_delete_account()->clear_verified_credential();
+  if (command.has_set_setting()) command.mutable_set_setting()->clear_if_version();
   if (command.has_send()) command.mutable_send()->clear_heirs_checked_seq();
   if (!command.has_transaction()) return;
   log::Transaction& transaction = *command.mutable_transaction();

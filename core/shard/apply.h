@@ -76,8 +76,13 @@ struct GateNow {  // what the user says of the other
   Version version;      // as of which that is so
   client::Gate gate{};  // which makes it
 };
+struct SettingsResult {  // after a change it is also a consequence, because the user's sessions need it
+  UserId user;
+  std::string update;  // a client.SettingsUpdate
+};
 struct Done {};  // nothing to tell, no effect is an effect
-using Reply = std::variant<Done, AccountCreated, Accepted, Marked, Refused, HiddenNow, PrivacyNow, ProfileNow, GateNow>;
+using Reply = std::variant<Done, AccountCreated, Accepted, Marked, Refused, HiddenNow, PrivacyNow, ProfileNow, GateNow,
+                           SettingsResult>;
 
 // ------------------------------------------------------ what the leader must do because of it (followers drop these)
 
@@ -155,7 +160,7 @@ struct QuietChanged {  // the user's sessions need it
 };
 using Consequence =
     std::variant<EventStored, FeedOwed, MarksMoved, IndexMoved, GateMoved, DeviceGone, PrivacyMoved, PresenceMoved,
-                 BlobStored, ClusterMapMoved, ScrubApplied, ErasureScheduled, WorkQueued, QuietChanged>;
+                 BlobStored, ClusterMapMoved, ScrubApplied, ErasureScheduled, WorkQueued, QuietChanged, SettingsResult>;
 
 // A CheckHash that does not fit: this replica's state is not what the leader's was at that index.
 struct HashDiffers {

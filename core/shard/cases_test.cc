@@ -175,6 +175,11 @@ std::string describe(const Reply& reply) {
                               : absl::StrCat(", name and picture for ", client::Audience_Name(r.profile)),
                           r.reads_private ? ", reading is private" : "");
     }
+    std::string operator()(const SettingsResult& r) const {
+      client::SettingsUpdate update;
+      EXPECT_TRUE(update.ParseFromString(r.update));
+      return absl::StrCat(update.has_change() ? "change " : "conflict with change ", update.version() >> 32);
+    }
     std::string operator()(const ProfileNow& r) const {
       return absl::StrCat("profile \"", r.name, "\", ",
                           r.picture_hash.empty() ? "no picture" : absl::StrCat("picture ", blob_name(r.picture_hash)));
@@ -365,6 +370,7 @@ std::string describe(const Consequence& consequence) {
       return absl::StrCat("wakes ", std::string(spec_of(c.key.job).name),
                           c.key.user ? absl::StrCat(" for ", name_of(c.key.user)) : "");
     }
+    std::string operator()(const SettingsResult& c) const { return absl::StrCat("settings of ", name_of(c.user)); }
     std::string operator()(const QuietChanged& c) const { return absl::StrCat("quiet of ", name_of(c.user)); }
     std::string operator()(const PresenceMoved& c) const { return absl::StrCat("presence of ", name_of(c.user)); }
     std::string operator()(const DeviceGone& c) const {
@@ -520,6 +526,9 @@ class World {
       EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(line.quoted, &quiet));
       command.mutable_set_quiet()->set_user(user_of(line.word(1)).value());
       command.mutable_set_quiet()->set_quiet(quiet.SerializeAsString());
+    } else if (what == "setting") {
+      EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(line.quoted, command.mutable_set_setting()));
+      command.mutable_set_setting()->set_user(user_of(line.word(1)).value());
     } else if (what == "decline") {
       log::Decline& body = *command.mutable_decline();
       body.set_user(user_of(line.word(1)).value());
@@ -1035,6 +1044,7 @@ class World {
                             record.has_user() ? name_of(UserId(record.user())) : absl::StrCat(record.retention_s()));
       }
       case keys::Kind::Revocations: return absl::StrCat("revocations ", bytes.size() / bounds::digest_bytes);
+      case keys::Kind::Settings: return "settings";
       case keys::Kind::Picture: return absl::StrCat("picture ", bytes);
       case keys::Kind::Device: {
         const auto device = parsed<state::Device>(bytes);

@@ -107,6 +107,9 @@ class ShardView {
   [[nodiscard]] const std::string* revocations(UserId user) const {
     return overlay_.find_bytes(keys::revocations(shard(), user));
   }
+  [[nodiscard]] const std::string* settings(UserId user) const {
+    return overlay_.find_bytes(keys::settings(shard(), user));
+  }
   [[nodiscard]] const state::Index* index_entry(UserId user, const ConversationId& conversation) const {
     return overlay_.find<state::Index>(keys::index(shard(), user, conversation));
   }

@@ -34,6 +34,8 @@ namespace chasqui::wire {
   X(kEndDevice, end_device, Stores, Session, nullptr)                                            \
   X(kAddDevice, add_device, Stores, Session, nullptr)                                            \
   X(kChangeChat, change_chat, Stores, SessionOrApi, nullptr)                                     \
+  X(kGetSettings, get_settings, Reads, Session, nullptr)                                         \
+  X(kSetSetting, set_setting, Stores, Session, nullptr)                                          \
   X(kCallSignal, relay_signal, Reads, Session, &frame.call_signal().conversation())              \
   X(kAttention, attention, Reads, SessionOrApi, nullptr)
 

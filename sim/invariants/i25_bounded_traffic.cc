@@ -84,7 +84,7 @@ void BoundedTraffic::counted(Time at, const TrafficCounted& fact) {
 
 void BoundedTraffic::see(Time at, const Fact& fact) {
   if (fact.is<MessageSent>() || fact.is<EventSeen>() || fact.is<ReadByPerson>() || fact.is<AcceptedHeard>() ||
-      fact.is<RefusalHeard>()) {
+      fact.is<RefusalHeard>() || fact.is<SettingsHeld>()) {
     ++happened_;
   } else if (fact.is<CallObserved>()) {
     happened_ += 3;  // a signal is repeated for up to 30 s

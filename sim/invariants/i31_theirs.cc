@@ -54,6 +54,8 @@ std::string conversation_of(const ClientFrame& frame) {
     case ClientFrame::kNameDevice:
     case ClientFrame::kEndDevice:
     case ClientFrame::kAddDevice:
+    case ClientFrame::kGetSettings:
+    case ClientFrame::kSetSetting:
     case ClientFrame::kAttention:
     case ClientFrame::BODY_NOT_SET: return {};
   }
@@ -188,6 +190,8 @@ std::string Theirs::fault(const Reader& reader, const ServerFrame& frame) {
     case ServerFrame::kTyping: return fault(reader, frame.typing());
     case ServerFrame::kCallSignal:              // I68 checks it.
     case ServerFrame::kQuiet:                   // I64 checks it.
+    case ServerFrame::kSettings:                // I69 checks it.
+    case ServerFrame::kSettingsUpdate:          // I69 checks it.
     case ServerFrame::kGroupPreview:            // I65 checks it.
     case ServerFrame::kPartialText: return {};  // I63 checks it.
     case ServerFrame::kHead: return fault_of_head(reader, frame.head().conversation(), Seq(frame.head().seq()));

@@ -64,6 +64,14 @@ void Restores::check_row(const Key& key) {
     case Revocations:
       if (newest(key.shard)->get(key.bytes)) expect_as_in(newest(key.shard), key, "a revoked token is forgotten");
       return;
+    case Settings: {
+      if (!has_account(key.user) || !fact_.captured->get(keys::account(key.shard, key.user)))
+        return expect(!is_restored, key.bytes, "settings have outlived their account");
+      expect_as_in(fact_.skips_deletions ? fact_.captured : newest(key.shard), key, "settings are lost or outdated");
+      const auto account = row_in<state::Account>(fact_.restored, keys::account(key.shard, key.user));
+      return expect(account.settings_version() == row_in<client::AccountSettings>(fact_.restored, key.bytes).version(),
+                    key.bytes, "an account has the wrong version of its settings");
+    }
     case Record: return check_record(key);
     case Feed:
     case Parked:

@@ -62,6 +62,9 @@ void RestoredClusterServes::check_device(const ContinuedDevice& device) {
   expect(device.sent_away.empty(), device, "is sent away with " + device.sent_away);
   expect(device.has_synced, device, "does not catch up");
   expect(device.client->unsent() == 0, device, "gets no answer to a message");
+  const auto settings = stored<client::AccountSettings>(keys::settings(shard_of(user, run_->shards), user));
+  expect(device.client->settings().SerializeAsString() == settings.SerializeAsString(), device,
+         "does not have the restored settings");
   for (const ConversationId& id : device.client->conversations()) {
     const auto header = stored<state::Header>(keys::header(shard_of(id, run_->shards), id));
     expect(

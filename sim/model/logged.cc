@@ -243,6 +243,8 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
       entry.commands.emplace_back(decode_chat_change(command.change_chat()));
     } else if (command.has_set_quiet()) {
       entry.commands.emplace_back(LoggedQuiet{command.set_quiet()});
+    } else if (command.has_set_setting()) {
+      entry.commands.emplace_back(LoggedSetting{command.set_setting()});
     } else if (command.has_set_push()) {
       entry.commands.emplace_back(LoggedSubscription{command.set_push()});
     } else if (command.has_finish_push()) {

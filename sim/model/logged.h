@@ -162,6 +162,9 @@ struct LoggedChat {
   ConversationId conversation;  // the default ID if the change names none
   client::ChangeChat change;
 };
+struct LoggedSetting {
+  log::SetSetting command;
+};
 struct LoggedQuiet {
   log::SetQuiet command;
 };
@@ -218,7 +221,7 @@ using LoggedCommand =
                  LoggedHide, LoggedGate, LoggedDecline, LoggedLevel, LoggedReservation, LoggedAccount, LoggedPrivacy,
                  LoggedProfile, LoggedBlob, LoggedDueBlob, LoggedCheck, LoggedStores, LoggedScrub, LoggedGroupErasure,
                  LoggedTransaction, LoggedRetention, LoggedLeaver, LoggedWork, LoggedChat, LoggedQuiet,
-                 LoggedSubscription, LoggedPushResult>;
+                 LoggedSubscription, LoggedPushResult, LoggedSetting>;
 
 // A shard of one of the world's clusters, each of which counts its shards from 0.
 struct LoggedShard {

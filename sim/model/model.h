@@ -24,6 +24,7 @@
 
 #include "core/base/hash_index.h"
 #include "proto/client.pb.h"
+#include "sim/model/account_settings.h"
 #include "sim/model/accounts.h"
 #include "sim/model/group.h"
 #include "sim/model/logged.h"
@@ -142,6 +143,7 @@ class Model {
     const auto index = applied_.find(shard);
     return index == applied_.end() ? RaftIndex() : index->second;
   }
+  [[nodiscard]] const SettingsModel& settings() const { return settings_; }
   [[nodiscard]] std::uint32_t level(const LoggedShard& shard) const;  // core/base/levels.h
   [[nodiscard]] const Conversation* conversation(const ConversationId& id) const;
   [[nodiscard]] Seq head(const ConversationId& id) const;
@@ -235,6 +237,9 @@ class Model {
   void apply(const LoggedEntry& entry, const LoggedChat& chat) {
     last_result_ = {change_chat(entry, chat), Seq(), entry.time};
   }
+  void apply(const LoggedEntry&, const LoggedSetting& logged) {
+    if (level_ >= 17 && accounts_.find(UserId(logged.command.user())) != nullptr) settings_.apply(logged.command);
+  }
   void apply(const LoggedEntry& entry, const LoggedQuiet& logged) {
     last_result_ = {level_ >= 13 ? accounts_.apply(logged.command) : client::UNAVAILABLE, Seq(), entry.time};
   }
@@ -298,6 +303,7 @@ class Model {
     std::int64_t corrected_ms = 0;
   };
   std::map<LoggedShard, Times> times_;
+  SettingsModel settings_;
   std::map<LoggedShard, std::uint32_t> levels_;  // core/base/levels.h; from the next entry on
   std::uint32_t level_ = 0;                      // of the entry that is being applied
   std::map<ConversationId, Conversation> conversations_;

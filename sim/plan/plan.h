@@ -59,6 +59,7 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
   X(File, "file", "device `subject` sends a file to somebody, or into a group; drawn by `object`")                     \
   X(Push, "push", "device `subject` subscribes to push, unsubscribes, tests it or reports attention; by `object`")     \
   X(Chat, "chat", "device `subject` changes or reads the settings of a chat, drawn by `object`")                       \
+  X(Setting, "setting", "the person of device `subject` changes account settings, drawn by `object`")                  \
   X(Fetch, "fetch", "device `subject`, or who was to get it, fetches a file that was sent; drawn by `object`")
 
 #define CHASQUI_SIM_ITEMS(X)                                                                                           \

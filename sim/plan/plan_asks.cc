@@ -24,10 +24,23 @@ void draw_own_devices(Plan& plan) {
   }
 }
 
+void draw_settings(Plan& plan) {
+  Dice dice(plan.seed, Concern::Settings, UINT64_MAX);
+  if (!dice.chance(400'000)) return;
+  for (std::uint64_t left = dice.log_roll(4, 80); left > 0; --left) {
+    Item item{.at = static_cast<Time>(dice.roll(500, std::uint64_t{plan.seconds} * 1'000 - 1)) * millisecond};
+    item.kind = ItemKind::Setting;
+    item.subject = static_cast<std::uint32_t>(dice.roll(0, plan.owners.size() - 1));
+    item.object = static_cast<std::uint32_t>(dice.bits());
+    plan.items.push_back(item);
+  }
+}
+
 }  // namespace
 
 void draw_asks(Plan& plan) {
   draw_own_devices(plan);
+  draw_settings(plan);
   Dice dice(plan.seed, Concern::Asks, 0);
   if (!dice.chance(700'000)) return;
   plan.knobs.names = dice.chance(500'000) ? 1 : 0;

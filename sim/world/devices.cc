@@ -143,6 +143,7 @@ void Devices::carry_out(Device& device, client::Outputs& outputs) {
   if (outputs.connect) world_.connections.connect(device);
 
   for (const client::ChatChanged& changed : outputs.chat_changes) world_.http_api.chat_changed(device, changed);
+  world_.settings.observe(device, outputs);
   client::Outputs more;
   for (client::Happening& happening : outputs.happenings) happen(device, happening, more);
   // The application shows what it got at once, and says so.

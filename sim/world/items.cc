@@ -62,6 +62,7 @@ void Items::start(const Item& item) {
     case ItemKind::Gate: return world_.gates.set(device, item);
     case ItemKind::Call: return world_.calls.act(device, item);
     case ItemKind::Ask: return world_.asks.ask(device, item);
+    case ItemKind::Setting: return world_.settings.start(device, item);
     case ItemKind::File: return world_.transfers.send(device, item);
     case ItemKind::Fetch: return world_.transfers.fetch(device, item);
 

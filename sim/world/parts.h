@@ -38,6 +38,7 @@
 #include "sim/world/recovery_points.h"
 #include "sim/world/repairs.h"
 #include "sim/world/retention.h"
+#include "sim/world/settings.h"
 #include "sim/world/settling.h"
 #include "sim/world/silences.h"
 #include "sim/world/stale_disks.h"
@@ -90,6 +91,7 @@ struct Parts {
   Gates gates{course, *this};
   Calls calls{course, *this};
   Asks asks{course, *this};
+  SettingsWorkload settings{course, *this};
   Transfers transfers{course, *this};
   Partings partings{course, *this};
   Hostiles hostiles{course, *this};

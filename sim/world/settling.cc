@@ -80,6 +80,7 @@ std::string Settling::unsettled() const {
     if (!device->asked.empty()) return absl::StrCat("device ", device->index, " has questions without an answer");
   }
   if (world_.http_api.has_open_requests()) return "an HTTP request has no response";
+  if (std::string settings = world_.settings.unsettled(); !settings.empty()) return settings;
   if (std::string out = world_.stores.who_is_out(); !out.empty()) return out;
   if (std::string identity = world_.identities.unsettled(); !identity.empty()) return identity;
   if (std::string repair = world_.repairs.unsettled(); !repair.empty()) return repair;

@@ -52,6 +52,9 @@ std::string to_text(const shard::Reply& reply) {
     std::string operator()(const shard::ProfileNow& r) const {
       return absl::StrCat("profile ", r.name, ", ", absl::BytesToHexString(r.picture_hash));
     }
+    std::string operator()(const shard::SettingsResult& r) const {
+      return absl::StrCat("settings ", absl::BytesToHexString(r.update));
+    }
     std::string operator()(const shard::GateNow& r) const {
       return absl::StrCat("gate ", static_cast<int>(r.gate), ", says ", r.stance);
     }

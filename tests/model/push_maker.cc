@@ -14,8 +14,8 @@ class PushMaker {
       case 1: fill(*command.mutable_set_push()); break;
       case 2:
       case 3: fill(*command.mutable_finish_push()); break;
-      case 4:
-      case 5: fill(*command.mutable_change_chat()); break;
+      case 4: fill(*command.mutable_change_chat()); break;
+      case 5: draw_[7] % 4 == 0 ? fill(*command.mutable_change_chat()) : fill(*command.mutable_set_setting()); break;
       case 6: draw_[7] % 4 == 3 ? fill(*command.mutable_set_quiet()) : fill_other(command); break;
       case 7:
         if (conversation_.is_group()) {
@@ -92,6 +92,17 @@ class PushMaker {
     }
     body.set_user(user_.value());
     body.set_quiet(quiet.SerializeAsString());
+  }
+
+  void fill(log::SetSetting& body) const {
+    body.set_user(user_.value());
+    body.set_name(draw_[3] >= 250 ? "" : draw_[3] % 4 == 3 ? "a" : "ab");
+    body.set_key(std::string(draw_[4] % 3, 'b'));
+    body.set_value(std::string(draw_[5] % 5, 'x'));
+    if (draw_[6] % 4 != 0)
+      body.set_if_version(draw_[6] % 4 == 3 ? 0 : shard_.model().settings().latest(user_).version());
+    body.set_entries_max(1 + draw_[2] % 3);
+    body.set_bytes_max(7);
   }
 
   void fill(log::Decline& body) const {

@@ -93,6 +93,8 @@ class Writer {
     row.set_reads_private(account.settings.reads_private);
     row.set_profile(static_cast<std::uint32_t>(account.settings.profile));
     row.set_quiet(account.quiet.SerializeAsString());
+    row.set_settings_version(model_.settings().latest(user).version());
+    if (row.settings_version() != 0) put(keys::settings(here, user), model_.settings().latest(user));
     row.set_name(account.profile.name);
     *row.mutable_security() = account.security;
     row.set_picture_hash(sim::hash_of_picture(account.profile.picture));
@@ -308,6 +310,7 @@ std::string known_part(keys::Kind kind, const std::string& bytes) {
     case keys::Kind::Device:
     case keys::Kind::Record:
     case keys::Kind::Revocations:
+    case keys::Kind::Settings:
     case keys::Kind::Picture:
     case keys::Kind::Index:
     case keys::Kind::Hidden:

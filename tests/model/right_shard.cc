@@ -148,6 +148,15 @@ shard::Reply RightShard::answer(const log::Command& command) {
       go_on(command);
       if (model_.last_result().code != client::OK) return refused(model_.last_result().code);
       return shard::Done{};
+    case log::Command::kSetSetting: {
+      if (level() < levels::account_settings) return refused(client::FAILED_PRECONDITION);
+      if (command.set_setting().name().empty()) return refused(client::INVALID_ARGUMENT);
+      if (!has_account(command.set_setting().user())) return refused(client::NOT_FOUND);
+      const auto update = sim::SettingsModel(model_.settings()).apply(command.set_setting());
+      if (!update) return refused(client::FAILED_PRECONDITION);
+      go_on(command);
+      return shard::SettingsResult{UserId(command.set_setting().user()), update->SerializeAsString()};
+    }
     case log::Command::kSetPush: return set_push(command);
     case log::Command::kFinishPush: pushes_.finish(model_, command.finish_push(), time_); break;
     case log::Command::kReplaceStores: return replace_stores(command.replace_stores());

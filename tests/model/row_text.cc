@@ -33,6 +33,7 @@ std::unique_ptr<google::protobuf::Message> message_of(keys::Kind kind) {
     case keys::Kind::Record:
     case keys::Kind::Expiry:
     case keys::Kind::Revocations:
+    case keys::Kind::Settings:
     case keys::Kind::Picture:
     case keys::Kind::UnnamedBlob: return nullptr;
     case keys::Kind::Blob: return std::make_unique<state::Blob>();

@@ -92,6 +92,7 @@ class Run {
       case Call::kNotShown: return not_shown();
       case Call::kState: return state();
       case Call::kQuiet: return *answer_.mutable_quiet() = client_.quiet(), absl::OkStatus();
+      case Call::kSettings: return *answer_.mutable_settings() = client_.settings(), absl::OkStatus();
       case Call::kLeftOver:  // answered by Boundary::call()
       case Call::WHAT_NOT_SET: break;
     }
@@ -281,6 +282,7 @@ void Boundary::call(std::uint32_t client, std::string_view bytes, std::string& a
   }
   if (out.erase_before) outputs.add_happenings()->set_erase_before_ms(out.erase_before->ms);
   if (out.quiet) *outputs.add_happenings()->mutable_quiet() = *out.quiet;
+  if (out.settings_changed) *outputs.add_happenings()->mutable_settings() = device.client->settings();
   for (const client::Happening& happening : out.happenings) tell(happening, *outputs.add_happenings());
   for (client::CallUpdate& update : out.call_updates) *outputs.add_happenings()->mutable_call() = std::move(update);
   for (client::ChatChanged& change : out.chat_changes) {

@@ -14,6 +14,7 @@
 #include "core/base/digest.h"
 #include "core/base/levels.h"
 #include "core/shard/gates.h"
+#include "core/wire/account_settings.h"
 
 namespace chasqui::api {
 namespace {
@@ -105,6 +106,17 @@ void describe_entry(const ConversationId& id, const client::IndexEntry& entry, U
   out.set_is_blocked(entry.gate() == client::BLOCKED);
 }
 
+Task<> add_nicknames(Call& call, ConversationPage& page) {
+  if (call.caller.row.settings_version() == 0) co_return;
+  const std::string key = keys::settings(shard_of(call.caller.id, call.shards()), call.caller.id);
+  const std::string row = co_await get_row(call, key);
+  const auto settings = decode<client::AccountSettings>(row);
+  for (Conversation& item : *page.mutable_items()) {
+    std::string nickname = wire::find_setting(settings, {wire::nickname_setting, std::to_string(item.peer().id())});
+    if (!nickname.empty()) item.set_nickname(std::move(nickname));
+  }
+}
+
 }  // namespace
 
 Task<> list_conversations(Call& call, const ListConversationsRequest& request, ConversationPage& response) {
@@ -126,6 +138,7 @@ Task<> list_conversations(Call& call, const ListConversationsRequest& request, C
   }
   const std::vector<Result> described = co_await call.try_ask_all(std::move(groups), 1'000);
   co_await describe_chats(call, chats);
+  co_await add_nicknames(call, response);
   auto group = described.begin();
   for (Conversation& item : *response.mutable_items()) {
     if (!item.is_group()) continue;

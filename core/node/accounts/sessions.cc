@@ -101,6 +101,16 @@ void Sessions::tell_quiet(Now now, Shard& shard, NodeId node, const shard::Quiet
   new_tell(shard, node, changed.user).set_quiet(changed.quiet);
 }
 
+void Sessions::tell_settings(Now now, Shard& shard, const shard::SettingsResult& changed, Outputs& out) {
+  for (const NodeId node : shard.leading->registry.nodes_of(changed.user))
+    tell_settings(now, shard, node, changed, out);
+}
+
+void Sessions::tell_settings(Now now, Shard& shard, NodeId node, const shard::SettingsResult& changed, Outputs& out) {
+  if (node == config_.node) return gateway_.settings_changed(now, changed.user, changed.update, out);
+  new_tell(shard, node, changed.user).set_settings_update(changed.update);
+}
+
 void Sessions::tell_device_gone(Shard& shard, UserId user, DeviceId device, Outputs& out) {
   shard.leading->registry.device_gone(user, device);
   for (const NodeId node : shard.leading->registry.nodes_of(user)) {
@@ -250,6 +260,11 @@ void Sessions::caught_up(Now now, Shard& shard, const CatchUpPtr& list,
       tell_privacy(shard, node, {user, account.privacy_changes(), account.reads_private()});
     }
     if (!account.quiet().empty()) tell_quiet(now, shard, node, {user, account.quiet()}, out);
+    if (account.settings_version() != 0) {
+      client::SettingsUpdate update;
+      update.set_version(account.settings_version());
+      tell_settings(now, shard, node, {user, update.SerializeAsString()}, out);
+    }
     const RangeResult& changed = done.results[3 * i + 1];
     for (const Row& row : changed.rows) {
       state::Version version;

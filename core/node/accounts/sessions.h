@@ -54,6 +54,7 @@ class Sessions {
   void tell_group_push(Now now, Shard& shard, const peer::NotifyItem& item, Outputs& out);
   void tell_head(Now now, Shard& shard, const shard::IndexMoved& moved, Outputs& out);
   void tell_quiet(Now now, Shard& shard, const shard::QuietChanged& changed, Outputs& out);
+  void tell_settings(Now now, Shard& shard, const shard::SettingsResult& changed, Outputs& out);
   void tell_device_gone(Shard& shard, UserId user, DeviceId device, Outputs& out);
   void tell_privacy(Shard& shard, const shard::PrivacyMoved& moved);
   // Anything else, for the sessions of that user there; 0: of users that it names itself.
@@ -112,6 +113,7 @@ class Sessions {
   void check_issuer(Now now, Shard& shard, const RequestPtr& request, const state::Device& device, Outputs& out);
   void refuse_hello(Now now, const Shard& shard, const RequestPtr& request, Outputs& out);
   void tell_quiet(Now now, Shard& shard, NodeId node, const shard::QuietChanged& changed, Outputs& out);
+  void tell_settings(Now now, Shard& shard, NodeId node, const shard::SettingsResult& changed, Outputs& out);
   void tell_replaced(Shard& shard, const std::vector<gateway::Registered>& replaced, Outputs& out);
   void tell_privacy(Shard& shard, NodeId node, const shard::PrivacyMoved& moved);
 

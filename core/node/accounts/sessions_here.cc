@@ -250,6 +250,8 @@ void Sessions::take(Now now, ShardId shard, const peer::Tell& tell, Outputs& out
     if (receipt.ParseFromString(tell.receipt())) gateway_.receipt(now, user, receipt, out);
   } else if (tell.what_case() == peer::Tell::kQuiet) {
     gateway_.quiet_changed(now, user, tell.quiet(), out);
+  } else if (tell.what_case() == peer::Tell::kSettingsUpdate) {
+    gateway_.settings_changed(now, user, tell.settings_update(), out);
   } else if (tell.what_case() == peer::Tell::kDeviceGone) {
     gateway_.device_gone(user, DeviceId(tell.device_gone()), out);
   } else if (tell.what_case() == peer::Tell::kLostFrom && Shards::may_exist(tell.lost_from())) {

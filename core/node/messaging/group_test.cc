@@ -221,9 +221,10 @@ std::optional<client::ClientFrame> request_about(const std::string& kind, const 
     frame.mutable_call_signal()->set_conversation(id.str());
     frame.mutable_call_signal()->set_device(1);
   } else {
-    static const std::set<std::string> about_none = {
-        "hello",       "lookup",   "ping",        "renew_device", "logout",     "watch",      "set_privacy",
-        "set_profile", "set_gate", "ask_devices", "name_device",  "end_device", "add_device", "attention"};
+    static const std::set<std::string> about_none = {"hello",      "lookup",      "ping",         "renew_device",
+                                                     "logout",     "watch",       "set_privacy",  "set_profile",
+                                                     "set_gate",   "ask_devices", "name_device",  "end_device",
+                                                     "add_device", "attention",   "get_settings", "set_setting"};
     EXPECT_TRUE(about_none.contains(kind)) << "a new path: say here what a stranger hears on it";
     return std::nullopt;
   }

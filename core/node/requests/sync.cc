@@ -144,6 +144,7 @@ void sync_since(Service& node, Now now, Shard& shard, const RequestPtr& request,
           page.hello->set_reads_private(account.reads_private());
           page.hello->set_privacy_changes(account.privacy_changes());
           if (!account.quiet().empty()) (void)page.hello->mutable_quiet()->ParseFromString(account.quiet());
+          page.hello->set_settings_version(account.settings_version());
           page.hello->set_is_rolled_back(done.results.size() > 3 && parsed_or_empty<state::Version>(done, 3).time_ms() >
                                                                         request->frame.hello().synced_time_ms());
         }

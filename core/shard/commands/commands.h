@@ -67,6 +67,7 @@ enum class BehindGap : std::uint8_t {
   X(ApplyRetention, apply_retention, Api, Skip)  \
   X(ChangeChat, change_chat, Leader, Apply)      \
   X(SetQuiet, set_quiet, Api, Apply)             \
+  X(SetSetting, set_setting, Leader, Apply)      \
   X(SetPush, set_push, Api, Apply)               \
   X(FinishPush, finish_push, Api, Skip)
 

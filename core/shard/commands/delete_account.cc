@@ -25,6 +25,7 @@ Effects erase_account(const ShardView& view, UserId user, bool leaves_groups) {
   const std::vector<std::uint32_t> devices(account.devices().begin(), account.devices().end());
   for (const std::uint32_t device : devices) revoke_device(view, user, account, DeviceId(device), effects);
   if (!account.picture_hash().empty()) effects.remove(keys::picture(view.shard(), user));
+  if (account.settings_version() != 0) effects.remove(keys::settings(view.shard(), user));
   effects.remove(keys::account(view.shard(), user));
   // Outside cell 0, only the tombstone tells a deleted account from a reservation of its username.
   if (!leaves_groups && !cell_of(view.shard(), view.shards())) return effects;

@@ -208,6 +208,7 @@ export interface components {
       is_request: boolean;
       join_request_count?: number;
       last_seq: number;
+      nickname?: string;
       peer?: components['schemas']['User'];
       read_seq: number;
       settings: components['schemas']['ChatSettings'];
