@@ -54,6 +54,7 @@ import { People } from './people/people.js';
 import type { Person } from './people/person.js';
 import type { Holder, Store } from './platform.js';
 import { setPrivacy, type PrivacySettings } from './accounts/privacy.js';
+import { nicknameSetting, SettingsCopy, type Setting } from './accounts/setting.js';
 import type { DoNotDisturbOptions, QuietHours, QuietSettings } from './push/quiet.js';
 import { QuietTracker } from './push/quiet_tracker.js';
 import { expectResponse, type RequestBody, type ResponseKind, type ResponseOf } from './device/requests.js';
@@ -100,9 +101,11 @@ export class Account extends Emitter<AccountEvents> {
   readonly core: Core; // internal
   readonly #store: string;
   readonly #holder: Holder;
+  readonly #settings = new SettingsCopy();
   readonly #people: People = new People(
     (user) => this.facts.profile({ id: String(user) }).value,
     (user) => this.ask('person', user),
+    (user) => this.getSetting(nicknameSetting, String(user)),
   );
   readonly #conversations = new Map<string, Conversation>();
   readonly lifetime = new Lifetime(); // internal
@@ -158,6 +161,7 @@ export class Account extends Emitter<AccountEvents> {
     this.#holder = holder;
     this.userId = BigInt(overview.user);
     this.deviceNumber = overview.device;
+    this.#settings.replace(overview.settings ?? []);
     this.facts.replaceAll(facts);
     this.me = Object.assign(this.person(this.userId), { handle: overview.handle, name: overview.name ?? '' });
     this.#connection = connectionOf(overview);
@@ -408,6 +412,23 @@ export class Account extends Emitter<AccountEvents> {
     return this.#quiet.setHours(hours);
   }
 
+  // The account's private settings, as the server last reported them. They are available offline.
+  get settings(): Setting[] {
+    return this.#settings.all;
+  }
+  getSetting(name: string, key = ''): string | undefined {
+    return this.#settings.get(name, key);
+  }
+  // Waits for a connection, and resolves once the server has stored the value and this device shows it. "" removes it.
+  setSetting({ name, key = '', value }: { name: string; key?: string; value: string }): Promise<void> {
+    return this.ask('setSetting', { name, key, value });
+  }
+  // Sets `person.nickname` on all of this user's devices. Nobody else sees it. "" removes it.
+  setNickname(who: string | Pick<Person, 'id'>, nickname: string): Promise<void> {
+    const key = typeof who === 'string' ? { handle: who } : who.id;
+    return this.ask('setSetting', { name: nicknameSetting, key, value: nickname.normalize() });
+  }
+
   // From now on `presence` and `typing` tell of them; of the last 64. Without a handle: of nobody. Returns the people
   // who are not watched because of that limit.
   async watch(...handles: (string | Pick<Person, 'id'>)[]): Promise<Person[]> {
@@ -522,7 +543,7 @@ export class Account extends Emitter<AccountEvents> {
     this.#inbox.stop();
     await within(timeoutMs, this.#calls.hangUp());
     await new Promise((resolve) => setTimeout(resolve)); // The listener that led to this call may still be returning.
-    await this.#outbox.flush(timeoutMs, () => this.#chats.hasUnconfirmed);
+    await this.#outbox.flush(timeoutMs, () => this.#hasUnsavedSettings());
     await this.#inbox.acknowledge();
     const { length } = this.#outbox.messages;
     if (length > 0 && timeoutMs > 0 && !this.#isEndObserved) {
@@ -536,10 +557,13 @@ export class Account extends Emitter<AccountEvents> {
     this.#stop(closedError());
     await this.#holder.close();
   }
+  #hasUnsavedSettings(): boolean {
+    return this.#chats.hasUnconfirmed || this.pending.some(({ action }) => action === 'setSetting');
+  }
   // This device is out for good, and its store is deleted.
   async logOut(): Promise<void> {
     await this.#calls.hangUp();
-    await this.#outbox.flush(flushMs, () => this.#chats.hasUnconfirmed);
+    await this.#outbox.flush(flushMs, () => this.#hasUnsavedSettings());
     this.#isEndObserved = true;
     await this.ask('logOut');
     await this.close();
@@ -721,6 +745,8 @@ export class Account extends Emitter<AccountEvents> {
         return this.#calls.update(news.update);
       case 'quiet':
         return this.#quiet.update(news.quiet);
+      case 'settings':
+        return this.#onSettings(news.settings);
       case 'clock':
         return this.#onClock(news.serverAheadMs);
       case 'group':
@@ -771,6 +797,11 @@ export class Account extends Emitter<AccountEvents> {
     await this.#named(otherOf(call.conversation.id, this.userId));
     if (call.state === 'ringing' && !this.isQuiet) await this.emit('call', call);
   }
+  #onSettings(settings: Setting[]): void {
+    const changes = this.#settings.replace(settings);
+    for (const { name, key } of changes) if (name === nicknameSetting) this.#people.updateNickname(BigInt(key));
+    for (const change of changes) void this.emit('setting', change);
+  }
   #onFact(key: string, fact: Fact): void {
     const [kind, id = ''] = key.split('/');
     if (kind === 'profile' && this.#people.update(BigInt(id))) void this.emit('status', this.person(BigInt(id)));
@@ -818,6 +849,7 @@ export class Account extends Emitter<AccountEvents> {
     this.#outbox.onMoved(state.sending);
     this.#onClock(state.serverAheadMs ?? 0);
     if (state.quiet) this.#quiet.update(state.quiet);
+    if (state.settings) this.#onSettings(state.settings);
     this.#take(state);
     if (this.#watched.length > 0) await this.ask('watch', this.#watched);
   }

@@ -4,6 +4,7 @@ import type { Call } from './calls/call.js';
 import type { Conversation } from './chat/conversation.js';
 import type { ChasquiError } from './base/error.js';
 import type { Fact } from './accounts/facts.js';
+import type { Setting } from './accounts/setting.js';
 import type { Group } from './groups/group.js';
 import type { Message } from './chat/message.js';
 import type { Ended } from './device/news.js';
@@ -25,6 +26,7 @@ export interface AccountEvents {
   // Its `settings` were changed on any device, `isBlocked` on another one, or an invitation is gone.
   chatSettings: Conversation;
   quiet: QuietSettings; // Do-not-disturb or the quiet hours were changed on any device.
+  setting: Setting; // An account setting, such as a nickname, was changed on any device.
   presence: { person: Person; isOnline: boolean; lastSeen?: Date };
   status: Person; // Their `status` has changed.
   fact: Fact; // Its `value` or `error` has changed.
@@ -54,6 +56,7 @@ export const accountEvents = [
   'unread',
   'chatSettings',
   'quiet',
+  'setting',
   'presence',
   'status',
   'fact',

@@ -48,6 +48,7 @@ export {
   type QuietSettings,
   type Weekday,
 } from './push/quiet.js';
+export type { Setting } from './accounts/setting.js';
 export type { RequestBody, ResponseKind, ResponseOf } from './device/requests.js';
 export { SharedFile } from './files/shared_file.js';
 export type {

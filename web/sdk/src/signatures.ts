@@ -123,7 +123,10 @@ const searchOptions = {
 };
 
 export const accountMethods = {
-  sync: { export: { options: options({ files: either(isString, path, callback) }) } },
+  sync: {
+    export: { options: options({ files: either(isString, path, callback) }) },
+    getSetting: { name: string, key: optional(string) },
+  },
   async: {
     untilSynced: {},
     conversation: { who: user },
@@ -141,6 +144,8 @@ export const accountMethods = {
     setQuietHours: { hours: object({ periods: array(quietPeriod) }, { timeZone: string }, { isExact: true }) },
     profile: { person: object({ id: userId }) },
     setProfile: { profile: object({}, { name: string, picture: bytes }) },
+    setSetting: { setting: object({ name: string, value: string }, { key: string }, { isExact: true }) },
+    setNickname: { who: user, nickname: string },
     useServers: { servers },
     request: {
       body: object({ case: frameKinds(ClientFrameSchema), value: object({}) }),

@@ -12,6 +12,7 @@ import { Message } from '../chat/message.js';
 import type { Person } from '../people/person.js';
 import type { QuietSettings } from '../push/quiet.js';
 import { isRemark, Remarks } from '../chat/remarks.js';
+import type { Setting } from './setting.js';
 
 export interface ExportOptions {
   // Includes the attachments. Pass a folder (Node.js only), or a function that saves one file under a relative path.
@@ -26,6 +27,7 @@ interface ExportSource extends ConversationHost {
   readonly conversations: Conversation[];
   readonly quiet: QuietSettings;
   readonly isQuiet: boolean;
+  readonly settings: Setting[];
   profile(who: Person): Promise<object>;
   setPrivacy(): Promise<object>; // without an argument, only reads the settings
   devices(): Promise<object[]>;
@@ -56,6 +58,7 @@ export async function* exportLines(account: ExportSource, { files }: ExportOptio
   await account.untilSynced();
   await account.refresh();
   if (account.isQuiet || account.quiet.periods.length > 0) yield line({ quiet: account.quiet });
+  for (const setting of account.settings) yield line({ setting });
   for (const conversation of account.conversations) {
     const { id, other, isBlocked, isRequest, settings } = conversation;
     if (other) await account.learn([BigInt(other.id)]);

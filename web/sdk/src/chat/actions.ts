@@ -24,7 +24,15 @@ export interface Refusal extends Action {
 }
 
 // The operations that change something without passing through the outbox. Some wait for a connection in memory.
-export const unstoredActions = ['setGate', 'setPrivacy', 'setProfile', 'nameDevice', 'endDevice', 'bring'];
+export const unstoredActions = [
+  'setGate',
+  'setPrivacy',
+  'setProfile',
+  'setSetting',
+  'nameDevice',
+  'endDevice',
+  'bring',
+];
 const directActions = ['changeChat', 'clearChat', 'hide', ...unstoredActions];
 
 // Returns the action that a device's operation performs, if it is one. setPrivacy() without fields only reads.

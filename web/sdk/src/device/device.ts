@@ -37,6 +37,7 @@ import { keyOf, Outgoing } from './outgoing.js';
 import { normalizeTotp } from '../base/pasted.js';
 import type { Holder, Login, Platform, Store } from '../platform.js';
 import { quietOf } from '../push/quiet.js';
+import { settingEntries } from '../accounts/setting.js';
 import { privacyOf } from '../accounts/privacy.js';
 import { RefusalStore } from '../chat/refusal_store.js';
 import { search } from '../search/search.js';
@@ -63,6 +64,7 @@ export class Device implements Operations, Holder {
   #savingLogin = Promise.resolve();
   #isOnline = false;
   #isSynced = false;
+  #lastSettingKey = Promise.resolve('');
   #ended: ChasquiError | undefined;
   #hearers: ((news: News) => void)[] = [];
   #offline: (() => void)[] = []; // waiting for the connection
@@ -367,6 +369,7 @@ export class Device implements Operations, Holder {
         .map((state) => ({ ...state, group: this.#groupStore.get(state.conversation) })),
       restores: this.#incoming.restores.entries,
       quiet: quietOf(this.#transport.call({ case: 'quiet', value: {} }).quiet),
+      settings: settingEntries(this.#transport.call({ case: 'settings', value: {} }).settings),
       serverAheadMs: this.#transport.serverAheadMs,
       refusals: this.#refusals.all,
       sending: this.#outgoing.all,
@@ -535,6 +538,14 @@ export class Device implements Operations, Holder {
   async setProfile(set: Parameters<Operations['setProfile']>[0]): Promise<void> {
     const { name, pictureHash } = expectResponse(await this.request({ case: 'setProfile', value: set }), 'profileSet');
     this.#names.update(BigInt(this.#login.user), { name, pictureId: pictureId(pictureHash) });
+  }
+  // A change must not overtake an earlier one whose username is still being looked up. The core does the retries.
+  async setSetting({ name, key, value }: Parameters<Operations['setSetting']>[0]): Promise<void> {
+    const resolved = this.#lastSettingKey.then(async () =>
+      typeof key === 'string' ? key : String(await this.user(key.handle)),
+    );
+    this.#lastSettingKey = resolved.catch(() => '');
+    await this.request({ case: 'setSetting', value: { setting: { name, key: await resolved, value } } });
   }
   async useServers(servers: string[]): Promise<void> {
     const all = parseServers(servers);

@@ -20,6 +20,7 @@ import type { GroupIntent } from '../groups/group_intent.js';
 import type { HttpRequest } from '../net/http_request.js';
 import type { Person } from '../people/person.js';
 import type { QuietSettings } from '../push/quiet.js';
+import type { Setting } from '../accounts/setting.js';
 import type { RequestBody, ResponseBody } from './requests.js';
 
 export interface Place {
@@ -134,6 +135,7 @@ export type News =
   | { kind: 'call'; update: CallUpdate }
   | { kind: 'hidden'; conversation: string }
   | { kind: 'quiet'; quiet: QuietSettings }
+  | { kind: 'settings'; settings: Setting[] } // all of them
   | { kind: 'clock'; serverAheadMs: number } // the server's time minus this device's
   | { kind: 'fact'; fact: FactState }
   | { kind: 'refusals'; refusals: StoredRefusal[] }
@@ -228,6 +230,7 @@ export interface Overview {
   ended?: Ended | undefined;
   restores?: Restore[];
   quiet?: QuietSettings;
+  settings?: Setting[];
   serverAheadMs?: number;
   refusals?: StoredRefusal[];
   conversations: ConversationState[];
@@ -322,6 +325,8 @@ export interface Operations {
   person(user: bigint): Promise<Omit<Person, 'id'>>;
   profile(user: bigint): Promise<Shown>;
   setProfile(set: { name?: string; picture?: Uint8Array }): Promise<void>;
+  // A `handle` stands for that user's ID.
+  setSetting(change: Omit<Setting, 'key'> & { key: string | { handle: string } }): Promise<void>;
   request(body: RequestBody): Promise<ResponseBody>;
   http(request: HttpRequest): Promise<unknown>;
   devices(): Promise<OwnDevice[]>;

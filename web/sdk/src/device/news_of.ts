@@ -8,6 +8,7 @@ import type { ChatSettings } from '../gen/proto/client_pb.js';
 import type { Conversation, Ended as CoreEnded, Happening } from '../gen/web/core/web_pb.js';
 import type { ConversationState, EndCause, KeptConversation, News, StoredChatSettings } from './news.js';
 import { quietOf } from '../push/quiet.js';
+import { settingEntries } from '../accounts/setting.js';
 
 function settingsOf(settings: ChatSettings | undefined): StoredChatSettings | undefined {
   if (!settings) return undefined;
@@ -53,6 +54,8 @@ export function newsOf({ body, status }: Happening): News | undefined {
     }
     case 'quiet':
       return { kind: 'quiet', quiet: quietOf(body.value) };
+    case 'settings':
+      return { kind: 'settings', settings: settingEntries(body.value) };
     case 'hiddenMoved':
       return { kind: 'hidden', conversation: toHex(body.value) };
     case 'chatChanged': {

@@ -9,10 +9,16 @@ export class People {
   readonly #all = new Map<bigint, Person>();
   readonly #stored: (user: bigint) => Profile | undefined;
   readonly #fetch: Operations['person'];
+  readonly #nickname: (user: bigint) => string | undefined;
 
-  constructor(stored: (user: bigint) => Profile | undefined, fetch: Operations['person']) {
+  constructor(
+    stored: (user: bigint) => Profile | undefined,
+    fetch: Operations['person'],
+    nickname: (user: bigint) => string | undefined,
+  ) {
     this.#stored = stored;
     this.#fetch = fetch;
+    this.#nickname = nickname;
   }
 
   get(user: bigint): Person {
@@ -20,6 +26,7 @@ export class People {
     if (!person) {
       this.#all.set(user, (person = { id: String(user), ...unknownProfile(user) }));
       this.update(user);
+      this.updateNickname(user);
     }
     return person;
   }
@@ -33,6 +40,12 @@ export class People {
     if (!status) delete person.status;
     Object.assign(person, { handle, name }, isBot && { isBot }, status && { status });
     return hasChanged;
+  }
+  updateNickname(user: bigint): void {
+    const person: { nickname?: string } = this.#all.get(user) ?? {};
+    const nickname = this.#nickname(user);
+    if (nickname === undefined) delete person.nickname;
+    else person.nickname = nickname;
   }
   // Fetches the unknown names. Without a connection, it resolves after a short wait and they follow later.
   async learn(users: bigint[]): Promise<void> {
