@@ -66,6 +66,7 @@ int run(int argc, const char* const* argv) {
     case Command::Privacy: return chasqui::cli::run_privacy(options);
     case Command::DoNotDisturb:
     case Command::QuietHours: return chasqui::cli::run_quiet(options);
+    case Command::Nickname: return chasqui::cli::run_nickname(options);
     case Command::Profile: return chasqui::cli::run_profile(options);
     case Command::Receipts: return chasqui::cli::run_receipts(options);
     case Command::Conversations: return chasqui::cli::run_conversations(options);

@@ -59,6 +59,14 @@ void add_quiet_commands(CLI::App& grammar, Options& options) {
       ->type_name("ZONE");
 }
 
+void add_nickname_command(CLI::App& grammar, Options& options) {
+  CLI::App& command = *add_command(grammar, options, Command::Nickname, "nickname",
+                                   "List, set or remove your private names for people");
+  CLI::Option* who = command.add_option("WHO", options.who, "Username, or #ID as in the list (default: list all)");
+  CLI::Option* name = command.add_option("NAME", options.nickname.words, "New nickname, which only you see");
+  command.add_flag("--remove", options.nickname.removes, "Remove the nickname")->needs(who)->excludes(name);
+}
+
 }  // namespace
 
 void add_organizing_commands(CLI::App& grammar, Options& options) {
@@ -87,6 +95,7 @@ void add_organizing_commands(CLI::App& grammar, Options& options) {
   add_seq(add(ChatAction::Unstar, "unstar", "Remove your star from a message"), options);
   add_command(grammar, options, Command::Starred, "starred", "Print your starred messages")
       ->add_option("WHO", options.who, "Username or group (default: all chats)");
+  add_nickname_command(grammar, options);
 }
 
 }  // namespace chasqui::cli

@@ -32,6 +32,7 @@ enum class Command {
   Privacy,
   DoNotDisturb,
   QuietHours,
+  Nickname,
   Profile,
   Devices,
   Access,
@@ -90,6 +91,11 @@ struct ChatOptions {
   bool only_unread = false;
   bool only_groups = false;
   bool lists_archived = false;
+};
+
+struct NicknameOptions {
+  std::vector<std::string> words;
+  bool removes = false;
 };
 
 // `chasqui dnd` and `chasqui quiet-hours`. Without `words`, they only print the settings.
@@ -204,6 +210,7 @@ struct Options {
 
   ChatOptions chats;
   QuietOptions quiet;
+  NicknameOptions nickname;
   AdminOptions admin;
   std::string link;    // an invitation or password reset link, or only its token
   std::string totp;    // a TOTP code or a recovery code

@@ -1,8 +1,12 @@
 #include "cli/args/typed_words.h"
 
+#include <utf8proc.h>
+
 #include <algorithm>
 #include <cstddef>
+#include <cstdlib>
 #include <iterator>
+#include <memory>
 #include <numeric>
 #include <utility>
 
@@ -185,6 +189,15 @@ std::vector<std::string> command_names(const CLI::App& app) {
     commands.push_back(sub->get_name());
   }
   return commands;
+}
+
+std::string composed(const std::string& name) {
+  utf8proc_uint8_t* mapped = nullptr;
+  const utf8proc_ssize_t size =
+      utf8proc_map(reinterpret_cast<const utf8proc_uint8_t*>(name.data()), static_cast<utf8proc_ssize_t>(name.size()),
+                   &mapped, static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE));
+  const std::unique_ptr<utf8proc_uint8_t, decltype(&std::free)> owner(mapped, &std::free);
+  return size < 0 ? name : std::string(reinterpret_cast<const char*>(mapped), static_cast<std::size_t>(size));
 }
 
 std::string tidy_name(std::string_view typed) {

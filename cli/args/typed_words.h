@@ -27,6 +27,8 @@ void uncover_words(CLI::App& grammar);
 
 // A name as people paste it: without spaces, line ends and invisible marks around it.
 [[nodiscard]] std::string tidy_name(std::string_view typed);
+// Returns the name in Unicode's form NFC, because keyboards encode accents differently.
+[[nodiscard]] std::string composed(const std::string& name);
 // A text as people paste it: without a byte order mark before it, its lines ended by "\n".
 [[nodiscard]] std::string tidy_text(std::string_view typed);
 

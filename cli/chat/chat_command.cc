@@ -123,7 +123,8 @@ class Chat {
     if (peer_ == device_.me().user) return;
     device_.when_online([this] {
       device_.shown_name_of(peer_, [this](const std::string& name) {
-        if (!name.empty()) screen_.show_status(introduced(name, names_[peer_]));
+        if (!name.empty())
+          screen_.show_status(with_nickname(introduced(name, names_[peer_]), device_.nickname_of(peer_)));
       });
     });
   }
@@ -502,7 +503,7 @@ class Chat {
     }
     if (event.by_moderator() && sender == device_.me().user) {
       name_day(event.time_ms());
-      screen_.show_message(conversation_, event, device_.me().handle, names_);
+      screen_.show_message(conversation_, event, device_.me().handle, "", names_);
     } else if (sender == device_.me().user) {
       if (!is_pending_own(event)) show_earlier_own(event);
       own_events_[event.seq()] = event;
@@ -511,7 +512,8 @@ class Chat {
       name_day(event.time_ms());
       const auto name = names_.find(sender);
       screen_.show_message(conversation_, event,
-                           name == names_.end() ? absl::StrCat("#", sender.value()) : name->second, names_);
+                           name == names_.end() ? absl::StrCat("#", sender.value()) : name->second,
+                           device_.nickname_of(sender), names_);
     }
     if (!screen_.flush()) return on_screen_lost();
     mark_shown(seq);

@@ -45,7 +45,7 @@ json::object chat_json(const ListedChat& chat) {
   if (chat.details.contains("title")) object["title"] = string_at(chat.details, "title");
   if (flag_at(chat.details, "is_request")) object["request"] = true;
   if (flag_at(chat.details, "is_blocked")) object["blocked"] = true;
-  for (const char* key : {"invitation", "join_request_count"}) {
+  for (const char* key : {"invitation", "join_request_count", "nickname"}) {
     if (const json::value* value = chat.details.if_contains(key)) object[key] = *value;
   }
   object["settings"] = chat.settings;
@@ -64,8 +64,8 @@ Table::Row chat_row(const ListedChat& chat) {
   if (flag_at(chat.details, "is_blocked")) states.emplace_back("blocked");
   if (const std::uint64_t count = number_at(chat.details, "join_request_count"); count > 0)
     states.push_back(absl::StrCat(count, count == 1 ? " join request" : " join requests"));
-  return {name.empty() ? chat.id : name, is_group ? "group" : "direct", absl::StrCat(number_at(chat.details, "unread")),
-          absl::StrJoin(states, ", ")};
+  return {with_nickname(name.empty() ? chat.id : name, string_at(chat.details, "nickname")),
+          is_group ? "group" : "direct", absl::StrCat(number_at(chat.details, "unread")), absl::StrJoin(states, ", ")};
 }
 
 absl::Status print_chats(const Options& options) {

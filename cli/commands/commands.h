@@ -39,6 +39,7 @@ int run_directory(const Options& options);
 int run_chats(const Options& options);
 int run_organize_chat(const Options& options);  // mute, archive, star and the other ChatActions
 int run_quiet(const Options& options);          // dnd, quiet-hours
+int run_nickname(const Options& options);
 int run_starred(const Options& options);
 int run_doctor(const Options& options);
 

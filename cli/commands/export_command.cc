@@ -138,6 +138,11 @@ class Exporter {
     }
     if (const json::value* all = reply.if_contains("conversations"); all != nullptr && all->is_array()) {
       has_chat_settings_ = flag_at(reply, "has_settings");
+      if (!reply.contains("settings"))
+        print_notice(
+            "An older chasqui process is using this home, so the export omits any nicknames: close it, and export "
+            "again.");
+      for (const json::object& setting : objects_at(reply, "settings")) put({{"setting", setting}});
       for (const json::value& one : all->get_array()) {
         if (one.is_object()) conversations_.push_back(one.get_object());
       }

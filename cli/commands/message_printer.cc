@@ -24,11 +24,13 @@ void MessagePrinter::print(const json::object& message) {
   const auto time_ms = static_cast<std::int64_t>(number_at(message, "time_ms"));
   if (options_.numbers || options_.command == Command::Starred)
     std::printf("%5llu  ", static_cast<unsigned long long>(number_at(message, "seq")));
-  std::printf(
-      "%s  %s %s%s\n", style_.dim(date_time(time_ms)).c_str(),
-      style_.other(introduced(string_at(message, "from_name"), string_at(message, "from")) + where(message) + ":")
-          .c_str(),
-      shown_text(corrected(message)).c_str(), message.contains("edited_by") ? " (edited)" : "");
+  std::printf("%s  %s %s%s\n", style_.dim(date_time(time_ms)).c_str(),
+              style_
+                  .other(with_nickname(introduced(string_at(message, "from_name"), string_at(message, "from")),
+                                       string_at(message, "from_nickname")) +
+                         where(message) + ":")
+                  .c_str(),
+              shown_text(corrected(message)).c_str(), message.contains("edited_by") ? " (edited)" : "");
   std::fputs(pictures_.show(corrected(message)).bytes.c_str(), stdout);
 }
 

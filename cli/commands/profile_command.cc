@@ -1,11 +1,7 @@
 // profile: the name and the picture that somebody shows. One's own are set first, if that is asked for.
-#include <utf8proc.h>
-
 #include <boost/json.hpp>
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -33,16 +29,6 @@ namespace json = boost::json;
 
 constexpr SmallSize own_picture_sizes[] = {{256, 80}, {256, 60}, {256, 40}, {192, 50}, {128, 50}};
 constexpr auto own_picture_time = std::chrono::seconds(10);  // somebody waits for it, and for nothing else
-
-// As keyboards differ: with its accents composed (NFC).
-std::string composed(const std::string& name) {
-  utf8proc_uint8_t* mapped = nullptr;
-  const utf8proc_ssize_t size =
-      utf8proc_map(reinterpret_cast<const utf8proc_uint8_t*>(name.data()), static_cast<utf8proc_ssize_t>(name.size()),
-                   &mapped, static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE));
-  const std::unique_ptr<utf8proc_uint8_t, decltype(&std::free)> owner(mapped, &std::free);
-  return size < 0 ? name : std::string(reinterpret_cast<const char*>(mapped), static_cast<std::size_t>(size));
-}
 
 // Without the program that makes pictures small it goes as it is, if it has room.
 absl::StatusOr<std::string> picture_to_show(const std::string& path) {
@@ -104,6 +90,8 @@ void print_profile(const json::object& profile, TerminalPictures& pictures, cons
   const char* more = has_picture ? ", with a picture" : name.empty() ? " shows neither name nor picture" : "";
   std::printf("%s%s%s%s\n", introduced(name, string_at(profile, "user")).c_str(),
               flag_at(profile, "is_bot") ? " [bot]" : "", flag_at(profile, "is_suspended") ? " [suspended]" : "", more);
+  if (profile.contains("nickname"))
+    std::printf("Your nickname for them: %s\n", printable(string_at(profile, "nickname"), " ").c_str());
   std::fputs(pictures.show_picture(picture).bytes.c_str(), stdout);
 }
 

@@ -89,8 +89,9 @@ class Asker {
                     printable(string_at(request, "title"), " ").c_str(),
                     printable(string_at(request, "invited_by")).c_str(), string_at(request, "conversation").c_str());
       } else {
-        std::printf("%s wrote to you: chasqui accept, block or reply\n",
-                    introduced(string_at(request, "name"), user).c_str());
+        std::printf(
+            "%s wrote to you: chasqui accept, block or reply\n",
+            with_nickname(introduced(string_at(request, "name"), user), string_at(request, "nickname")).c_str());
       }
     }
   }

@@ -132,6 +132,11 @@ std::string Device::trouble() const {
   return client().is_connected() ? "the server is not responding" : "not connected yet";
 }
 
+bool Device::awaits_own_events() const {
+  return std::ranges::any_of(last_accepted_,
+                             [this](const auto& last) { return client().taken(last.first) < last.second; });
+}
+
 int Device::subscribe(Hear hear) {
   hearers_.emplace(++last_id_, std::move(hear));
   return last_id_;
@@ -197,6 +202,8 @@ void Device::hear(client::Happening&& happening) {
     for (auto& go : std::exchange(unsynced_, {})) go();
   } else if (const auto* file = std::get_if<client::FileWanted>(&happening)) {
     uploads_->begin(*file, servers_, login_.credentials);
+  } else if (const auto* accepted = std::get_if<client::SendAccepted>(&happening)) {
+    last_accepted_[accepted->conversation] = accepted->seq;
   } else if (const auto* refused = std::get_if<client::SendRefused>(&happening)) {
     uploads_->give_up(refused->conversation, refused->outbox_seq);
   } else if (const auto* asked = std::get_if<client::NamesAsked>(&happening)) {

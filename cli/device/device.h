@@ -42,6 +42,8 @@ class Device {
   [[nodiscard]] net::Transport& transport() { return *transport_; }
   [[nodiscard]] const client::Client& client() const { return transport_->client(); }
   [[nodiscard]] bool is_synced() const { return synced_; }  // of this connection
+  // Whether the server has accepted a message of this run whose event is not in the journal yet.
+  [[nodiscard]] bool awaits_own_events() const;
   // Why this device cannot go on at all (logged out elsewhere, journal cannot be written); Ok: it can.
   [[nodiscard]] const absl::Status& end() const { return end_; }
   [[nodiscard]] bool is_revoked() const { return is_revoked_; }
@@ -92,6 +94,8 @@ class Device {
   void profile_of(UserId user, bool with_picture, WithProfile done);
   // What they call themselves, beside the handle, as it was a minute ago at most; "": nothing, or it is not known.
   void shown_name_of(UserId user, std::function<void(const std::string&)> done);
+  [[nodiscard]] std::optional<std::string> known_handle(UserId user) const { return names_.handle(user); }
+  [[nodiscard]] std::string nickname_of(UserId user) const;  // empty if there is none
   [[nodiscard]] bool may_be_bot(UserId user) const { return names_.may_be_bot(user); }
 
  private:
@@ -142,6 +146,7 @@ class Device {
   bool is_refusal_reported_ = false;
   RewindListener rewind_listener_;
   ChatListener chat_listener_;
+  std::map<ConversationId, Seq> last_accepted_;
   bool synced_ = false;
   absl::Status end_;
   int last_id_ = 0;

@@ -12,6 +12,7 @@
 #include "cli/home/titles.h"
 #include "core/base/bounds.h"
 #include "core/client/mentions.h"
+#include "core/wire/account_settings.h"
 
 namespace chasqui::cli {
 namespace {
@@ -103,10 +104,15 @@ void Device::profile_of(UserId user, bool with_picture, WithProfile done) {
   });
 }
 
+std::string Device::nickname_of(UserId user) const {
+  return wire::find_setting(client().settings(), {wire::nickname_setting, absl::StrCat(user.value())});
+}
+
 void Device::note_shown_name(const client::Profile& profile) {
   if (shown_names_.size() >= shown_names_max) shown_names_.clear();
   shown_names_[UserId(profile.user())] = {profile.name(), net::now().mono + shown_name_stands};
-  if (!profile.is_bot()) names_.remember_person(UserId(profile.user()), profile.handle());
+  if (profile.is_bot()) return names_.remember(UserId(profile.user()), profile.handle());
+  names_.remember_person(UserId(profile.user()), profile.handle());
 }
 
 void Device::shown_name_of(UserId user, std::function<void(const std::string&)> done) {

@@ -95,6 +95,10 @@ std::string introduced(std::string_view name, std::string_view handle) {
   return name.empty() ? user : printable(name, " ") + " (" + user + ")";
 }
 
+std::string with_nickname(std::string_view who, std::string_view nickname) {
+  return printable(who, " ") + (nickname.empty() ? "" : " [" + printable(nickname, " ") + "]");
+}
+
 std::size_t columns(std::string_view printable_text) {
   std::size_t sum = 0;
   while (!printable_text.empty()) {

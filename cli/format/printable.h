@@ -15,6 +15,8 @@ namespace chasqui::cli {
 
 // Somebody as they are introduced: "Ana María (ana)", or "ana". Never the name alone: anybody may take any.
 [[nodiscard]] std::string introduced(std::string_view name, std::string_view handle);
+// "beto [Dad]". It differs from introduced(), so that a stranger's display name cannot pass for a nickname.
+[[nodiscard]] std::string with_nickname(std::string_view who, std::string_view nickname);
 
 // Columns that it takes on a terminal, by the current locale's wcwidth.
 [[nodiscard]] std::size_t columns(std::string_view printable_text);

@@ -26,13 +26,15 @@
 //                                           "last_seen_ms", "network"?, "link_expires_ms"?, "from_link"?,
 //                                           "online"?: true, "this"?: true}, ...]}}, after that one (this one, if it is
 //                                           left out) was renamed or logged out
+//   {"id", "nickname": {"who"?, "nickname"?}}  -> {"id", "nickname": {"user", "id", "nickname"}} each, then "done"
 //   {"id", "gate": {"who", "gate": "open" | "blocked" | "request"}}
 //                                        -> {"id", "gate": {"user", "gate", "in_force"?: true}}
 //   {"id", "requests": {}}               -> {"id", "requests": {"requests": [{"conversation", "user"?, "name"?, "seq"},
 //                                           ...]}}
 //   {"id", "receipts": {"who", "seq"}}   -> {"id", "receipts": {"conversation", "seq", "members": [...]}}
 //   {"id", "conversations": {}}          -> {"id", "conversations": [{"conversation", "with"?, "title"?, "unread",
-//                                           "mentions", "request"?: true}, ...], "has_settings": of any chat}
+//                                           "mentions", "request"?: true}, ...], "has_settings": of any chat,
+//                                           "settings": [{"name", "key", "value"}, ...] of the account}
 //   {"id", "watermarks": {"who"}}        -> {"id", "watermarks": {"conversation", "members": [...]}}; a group: "group"
 //   {"id", "group": {"action", ...}}     -> the same, or {"id", "group": {...}} (group_change.h, group_text.h)
 //   {"id", "history": {"who", "limit", "after"?, "raw"?}}  -> {"id", "message": {...}} each, then {"id", "done": true};

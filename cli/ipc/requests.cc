@@ -55,6 +55,7 @@ void Requests::handle(const json::object& request) {
   if (const json::object* body = object_at(request, "presence")) return presence(id, *body);
   if (const json::object* body = object_at(request, "privacy")) return privacy(id, *body);
   if (const json::object* body = object_at(request, "profile")) return profile(id, *body);
+  if (const json::object* body = object_at(request, "nickname")) return nickname(id, *body);
   if (const json::object* body = object_at(request, "devices")) return devices(id, *body);
   if (const json::object* body = object_at(request, "receipts")) return receipts(id, *body);
   if (request.contains("conversations")) return conversations(id);

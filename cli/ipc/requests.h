@@ -110,6 +110,15 @@ class Requests : public std::enable_shared_from_this<Requests> {
   void with_names(Users users, NamesOfUsers names, std::function<void(const NamesOfUsers&)> done);
   // What they call themselves; "": nothing that is known.
   void with_shown_names(Users users, NamesOfUsers names, std::function<void(const NamesOfUsers&)> done);
+  // requests_settings.cc
+  void with_settings(std::function<void(Requests&)> then);  // once the device's copy is current
+  void add_nickname(UserId user, const char* member, boost::json::object& object) const;
+  [[nodiscard]] boost::json::array settings_array() const;
+  void nickname(std::uint64_t id, const boost::json::object& request);
+  void set_nickname(std::uint64_t id, UserId user, const std::string& nickname);
+  void serve_nickname(std::uint64_t id, const boost::json::object& request, bool is_offline);
+  void list_nicknames(std::uint64_t id, bool is_offline);
+  void say_nicknames(std::uint64_t id, Users users, bool is_offline);
   // requests_read.cc
   void history(std::uint64_t id, const boost::json::object& request);
   void ask_hidden(const std::shared_ptr<HistoryWalk>& walk);
@@ -140,6 +149,7 @@ class Requests : public std::enable_shared_from_this<Requests> {
   boost::asio::io_context& io_;
   Device& device_;
   Reply reply_;
+  boost::asio::steady_timer offline_timer_{io_};  // of a request for nicknames
   int subscription_ = 0;
   int uploads_ = 0;                   // likewise
   std::set<std::uint64_t> followed_;  // ids of sends

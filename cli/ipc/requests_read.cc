@@ -69,7 +69,7 @@ void Requests::ask_hidden(const std::shared_ptr<HistoryWalk>& walk) {
     if (!self) return;
     if (passes(response.status)) return later([this, walk] { ask_hidden(walk); });
     walk->hidden = SeqRanges::from(response.frame.hidden().ranges()).value_or(SeqRanges());
-    ask_page(walk);
+    with_settings([walk](Requests& still) { still.ask_page(walk); });
   });
 }
 
@@ -235,6 +235,7 @@ void Requests::describe_event(std::uint64_t id, const ConversationId& conversati
                if (!self) return;
                json::object message = event_object(conversation, event, names.at(UserId(event.sender())), names);
                add_now(now, names, message);
+               self->add_nickname(UserId(event.sender()), "from_nickname", message);
                if (is_pinned) message["pinned"] = true;
                if (!conversation.is_group()) message["with"] = names.at(other);
                const bool is_introduced = is_request || (is_from_other && self->device_.may_be_bot(other));

@@ -85,12 +85,14 @@ void Requests::say_conversations(std::uint64_t id, const NamesOfUsers& names, co
     } else {
       const auto name = names.find(conversation.other_than(me));
       if (name != names.end()) one["with"] = name->second;
+      add_nickname(conversation.other_than(me), "nickname", one);
     }
     if (device_.client().gate(conversation) == client::REQUEST) one["request"] = true;
     has_settings = has_settings || device_.client().chat_settings(conversation).ByteSizeLong() != 0;
     all.push_back(std::move(one));
   }
-  reply_({{"id", id}, {"conversations", std::move(all)}, {"has_settings", has_settings}});
+  reply_(
+      {{"id", id}, {"conversations", std::move(all)}, {"has_settings", has_settings}, {"settings", settings_array()}});
 }
 
 // Of a group: its description, which holds them.

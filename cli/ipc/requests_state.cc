@@ -153,7 +153,10 @@ void Requests::say_profile(std::uint64_t id, UserId user, bool with_picture) {
                        if (!profile.name().empty()) told["name"] = profile.name();
                        if (!profile.picture_hash().empty()) told["picture"] = to_hex(profile.picture_hash());
                        if (!profile.picture().empty()) told["picture_bytes"] = absl::Base64Escape(profile.picture());
-                       self->reply_({{"id", id}, {"profile", std::move(told)}});
+                       self->with_settings([id, user, told](Requests& still) mutable {
+                         still.add_nickname(user, "nickname", told);
+                         still.reply_({{"id", id}, {"profile", std::move(told)}});
+                       });
                      });
 }
 
@@ -227,6 +230,7 @@ void Requests::say_requests(std::uint64_t id, const std::vector<ConversationId>&
       one["user"] = handle->second;
       const auto name = names.find(other);
       if (name != names.end() && !name->second.empty()) one["name"] = name->second;
+      add_nickname(other, "nickname", one);
     }
     one["seq"] = device_.client().taken(conversation).value();
     all.push_back(std::move(one));

@@ -22,6 +22,7 @@ namespace {
 constexpr auto lock_poll = std::chrono::milliseconds(50);
 constexpr auto goodbye_max = std::chrono::seconds(2);
 constexpr auto queued_text_wait_max = std::chrono::seconds(2);
+constexpr auto own_events_wait_max = std::chrono::milliseconds(1'500);  // the client fetches a missing event after 1 s
 constexpr auto followers_wait_max = std::chrono::seconds(3);
 constexpr auto patience = std::chrono::milliseconds(1500);
 
@@ -138,7 +139,10 @@ void Session::close_device() {
   channel_.use(nullptr);
   server_.reset();
   if (!device_) return;
-  if (!moves_ && finished_ && status_.ok() && options_.command != Command::Chat) bring_what_was_left();
+  if (!moves_ && finished_ && status_.ok() && options_.command != Command::Chat) {
+    bring_what_was_left();
+    await_own_events();
+  }
   device_->stop();
   timeout_.cancel();
   patience_.cancel();
@@ -166,6 +170,16 @@ void Session::bring_what_was_left() {
   io_.restart();
   const auto until = std::chrono::steady_clock::now() + wait;
   while (client.unsent() > 0 && std::chrono::steady_clock::now() < until) io_.run_for(lock_poll);
+}
+
+// An accepted message has left the outbox, so an offline `chat` shows it only if its event has arrived too.
+void Session::await_own_events() {
+  if (!device_->awaits_own_events()) return;
+  device_->forget_hearers();
+  io_.restart();
+  const auto until = std::chrono::steady_clock::now() + own_events_wait_max;
+  while (device_->awaits_own_events() && device_->client().is_connected() && std::chrono::steady_clock::now() < until)
+    io_.run_one_for(lock_poll);
 }
 
 absl::Status Session::serve() {

@@ -70,6 +70,7 @@ class Session {
   absl::Status move();
   void close_device();
   void bring_what_was_left();
+  void await_own_events();
   void wait_for_interrupt();
   void mention_trouble();
 

@@ -30,9 +30,13 @@ class PlainScreen final : public Screen {
   }
 
   void show_message(const ConversationId& conversation, const client::Event& event, const std::string& from,
-                    const NamesOfUsers& names) override {
-    if (json_) return print(event_object(conversation, event, from, names));
-    std::printf("%s %s: %s\n", clock_time(event.time_ms()).c_str(), printable(from).c_str(),
+                    const std::string& nickname, const NamesOfUsers& names) override {
+    if (json_) {
+      json::object object = event_object(conversation, event, from, names);
+      if (!nickname.empty()) object["from_nickname"] = nickname;
+      return print(object);
+    }
+    std::printf("%s %s: %s\n", clock_time(event.time_ms()).c_str(), with_nickname(from, nickname).c_str(),
                 shown_text(event, "\n    ", names).c_str());
   }
 

@@ -55,7 +55,7 @@ class Screen {
   virtual ~Screen() = default;
   virtual void listen(Input input) = 0;
   virtual void show_message(const ConversationId& conversation, const client::Event& event, const std::string& from,
-                            const NamesOfUsers& names) = 0;
+                            const std::string& nickname, const NamesOfUsers& names) = 0;
   virtual void show_own(const OwnMessage& message, const std::string& me) = 0;
   // Its state, seq or time changed.
   virtual void update_own(const OwnMessage& message, const std::string& me) = 0;

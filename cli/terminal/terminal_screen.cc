@@ -42,9 +42,9 @@ class TerminalScreen final : public Screen {
   }
 
   void show_message(const ConversationId&, const client::Event& event, const std::string& from,
-                    const NamesOfUsers& names) override {
+                    const std::string& nickname, const NamesOfUsers& names) override {
     const std::string time = clock_time(event.time_ms());
-    const std::string name = printable(from) + ":";
+    const std::string name = with_nickname(from, nickname) + ":";
     const boost::json::object object = event_object({}, event, "", names);
     const std::string text = shown_text(object, "\n    ");
     print(absl::StrCat(style_.dim(time), " ", style_.other(name), " ", text), absl::StrCat(time, " ", name, " ", text),

@@ -166,5 +166,30 @@ def quiet(site: Organization) -> None:
     assert site.objects("ana", "quiet-hours", "off")[0]["periods"] == []
 
 
+@scenario
+def nicknames(site: Organization) -> None:
+    open_with_chats(site)
+    [entry] = site.objects("ana", "nickname", "@Beto", "Ti\u0301o", "Beto\r\n")
+    assert (entry["user"], entry["nickname"]) == ("beto", "Tío Beto")
+    for command in (("history", "Sunday football"), ("inbox",), ("chats",), ("conversations",)):
+        assert "beto [Tío Beto]" in site.cli("laptop", *command).stdout, command
+    assert site.objects("laptop", "profile", "beto")[0]["nickname"] == "Tío Beto"
+    assert {"setting": {"name": "nickname", "key": entry["id"], "value": "Tío Beto"}} in site.objects("laptop", "export")
+    assert "Tío" not in site.cli("beto", "export").stdout
+    assert "at most 64 characters" in site.cli("ana", "nickname", "beto", "x" * 65, code=1).stderr
+    assert site.objects("laptop", "nickname") == [entry]
+    assert "pass a username" in site.cli("ana", "nickname", "#1", "Nobody", code=1).stderr
+
+    site.cli("beto", "unregister", *PASSWORD)
+    site.cli("tablet", "login", "ana", *PASSWORD)
+    [orphan] = site.objects("tablet", "nickname")
+    site.cli("tablet", "nickname", orphan["user"], "--remove")
+    assert site.objects("ana", "nickname") == []
+
+    site.stop(*site.nodes)
+    stale = site.cli("laptop", "nickname")
+    assert "Tío Beto" in stale.stdout and "may be out of date" in stale.stderr
+
+
 if __name__ == "__main__":
     main(organization)
