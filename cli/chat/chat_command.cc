@@ -109,6 +109,7 @@ class Chat {
   void begin(const ConversationId& conversation) {
     session_.no_timeout();
     conversation_ = conversation;
+    screen_.nickname_of = [this](UserId user) { return device_.nickname_of(user); };
     is_chosen_ = true;
     tail_timer_.expires_after(tail_patience);
     tail_timer_.async_wait([this, alive = std::weak_ptr<int>(alive_)](boost::system::error_code error) {
@@ -503,7 +504,7 @@ class Chat {
     }
     if (event.by_moderator() && sender == device_.me().user) {
       name_day(event.time_ms());
-      screen_.show_message(conversation_, event, device_.me().handle, "", names_);
+      screen_.show_message(conversation_, event, device_.me().handle, names_);
     } else if (sender == device_.me().user) {
       if (!is_pending_own(event)) show_earlier_own(event);
       own_events_[event.seq()] = event;
@@ -512,8 +513,7 @@ class Chat {
       name_day(event.time_ms());
       const auto name = names_.find(sender);
       screen_.show_message(conversation_, event,
-                           name == names_.end() ? absl::StrCat("#", sender.value()) : name->second,
-                           device_.nickname_of(sender), names_);
+                           name == names_.end() ? absl::StrCat("#", sender.value()) : name->second, names_);
     }
     if (!screen_.flush()) return on_screen_lost();
     mark_shown(seq);

@@ -30,7 +30,8 @@ class PlainScreen final : public Screen {
   }
 
   void show_message(const ConversationId& conversation, const client::Event& event, const std::string& from,
-                    const std::string& nickname, const NamesOfUsers& names) override {
+                    const NamesOfUsers& names) override {
+    const std::string nickname = nickname_of(UserId(event.sender()));
     if (json_) {
       json::object object = event_object(conversation, event, from, names);
       if (!nickname.empty()) object["from_nickname"] = nickname;

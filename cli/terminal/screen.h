@@ -52,10 +52,13 @@ class Screen {
     std::string text;  // the answer so far; may be empty
   };
 
+  // Returns the user's nickname for a message's sender, or an empty string.
+  std::function<std::string(UserId)> nickname_of = [](UserId) { return std::string(); };
+
   virtual ~Screen() = default;
   virtual void listen(Input input) = 0;
   virtual void show_message(const ConversationId& conversation, const client::Event& event, const std::string& from,
-                            const std::string& nickname, const NamesOfUsers& names) = 0;
+                            const NamesOfUsers& names) = 0;
   virtual void show_own(const OwnMessage& message, const std::string& me) = 0;
   // Its state, seq or time changed.
   virtual void update_own(const OwnMessage& message, const std::string& me) = 0;

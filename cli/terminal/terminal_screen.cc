@@ -42,7 +42,8 @@ class TerminalScreen final : public Screen {
   }
 
   void show_message(const ConversationId&, const client::Event& event, const std::string& from,
-                    const std::string& nickname, const NamesOfUsers& names) override {
+                    const NamesOfUsers& names) override {
+    const std::string nickname = nickname_of(UserId(event.sender()));
     const std::string time = clock_time(event.time_ms());
     const std::string name = with_nickname(from, nickname) + ":";
     const boost::json::object object = event_object({}, event, "", names);

@@ -173,6 +173,7 @@ def nicknames(site: Organization) -> None:
     assert (entry["user"], entry["nickname"]) == ("beto", "Tío Beto")
     for command in (("history", "Sunday football"), ("inbox",), ("chats",), ("conversations",)):
         assert "beto [Tío Beto]" in site.cli("laptop", *command).stdout, command
+    assert "beto [Tío Beto]: who brings" in site.cli("laptop", "chat", "Sunday football", text="me\n").stdout
     assert site.objects("laptop", "profile", "beto")[0]["nickname"] == "Tío Beto"
     assert {"setting": {"name": "nickname", "key": entry["id"], "value": "Tío Beto"}} in site.objects("laptop", "export")
     assert "Tío" not in site.cli("beto", "export").stdout
