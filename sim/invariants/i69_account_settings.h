@@ -29,7 +29,7 @@ class AccountSettingsSync : public ApiInvariant {
     bool was_below_level = false;
     // By device and incarnation, and then by number. The requests of a crashed program stay here.
     std::map<std::pair<std::uint32_t, std::uint64_t>, std::map<std::uint64_t, Request>> unanswered;
-    std::set<std::string> abandoned;  // changes that failed while an earlier attempt may have been under way
+    std::set<std::string> abandoned;  // changes that failed while an earlier attempt may have been in flight
   };
 
   void committed(const LoggedCommand& command, const EntryCommitted& entry) override;
