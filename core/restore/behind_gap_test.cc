@@ -74,6 +74,26 @@ TEST_F(BehindGap, a_chat_stays_muted_even_if_that_needed_an_upgrade) {
   EXPECT_EQ(shard::ChatRow::of(&row).settings.muted_until_ms(), mute.muted_until_ms());
 }
 
+TEST_F(BehindGap, a_delayed_request_does_not_bring_back_an_older_nickname) {
+  capture(levels::newest);
+  log::Entry entry;
+  // The gap holds the first five changes.
+  for (const auto& [changes, value] : {std::pair{5U, "first"}, {6U, "latest"}, {5U, "first"}, {2U, "in the gap"}}) {
+    log::SetSetting& change = *entry.add_commands()->mutable_set_setting();
+    change.set_user(ana.user.value());
+    change.set_name("nickname");
+    change.set_value(value);
+    change.set_if_version(std::uint64_t{changes} << 32 | 77);
+    change.set_entries_max(1);
+    change.set_bytes_max(100);
+  }
+  restore_with(entry);
+  const auto settings = restored.get<client::AccountSettings>(keys::settings(ShardId(), ana.user)).value();
+  ASSERT_EQ(settings.entries_size(), 1);
+  EXPECT_EQ(settings.entries(0).value(), "latest");
+  EXPECT_EQ(settings.version(), account().settings_version());
+}
+
 TEST_F(BehindGap, a_login_logs_out_the_device_that_it_replaces_but_adds_none) {
   capture(levels::newest);
   ASSERT_EQ(account().devices_size(), 1);

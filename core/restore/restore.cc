@@ -77,11 +77,30 @@ std::optional<log::Command> select_behind_gap(const log::Command& command) {
   return std::nullopt;
 }
 
+// The upper half of a settings version counts the changes. A condition with a lower count than the stored version
+// belongs to a delayed request, and stays. Otherwise the stored count skips the changes that the gap holds. The lower
+// half, a hash, still differs from the lost version's, so devices fetch the restored settings.
+void skip_settings_in_gap(const State& latest, ShardId shard, log::SetSetting& command) {
+  const UserId user(command.user());
+  auto account = latest.get<state::Account>(keys::account(shard, user));
+  if (!account || command.if_version() >> 32 < account->settings_version() >> 32) return;
+  const std::uint64_t skipped = (command.if_version() >> 32) - (account->settings_version() >> 32);
+  command.clear_if_version();
+  if (skipped == 0) return;
+  auto settings = latest.get<client::AccountSettings>(keys::settings(shard, user)).value_or(client::AccountSettings());
+  settings.set_version(account->settings_version() + (skipped << 32));
+  account->set_settings_version(settings.version());
+  WriteBatch batch;
+  batch.put(keys::account(shard, user), shard::serialize(*account));
+  batch.put(keys::settings(shard, user), shard::serialize(settings));
+  latest.store.write(batch);
+}
+
 // What these commands expect may have been written in the gap before them.
 void drop_preconditions(const State& latest, ShardId shard, log::Command& command) {
   if (command.has_set_credential()) command.mutable_set_credential()->clear_verified_credential();
   if (command.has_delete_account()) command.mutable_delete_account()->clear_verified_credential();
-  if (command.has_set_setting()) command.mutable_set_setting()->clear_if_version();
+  if (command.has_set_setting()) skip_settings_in_gap(latest, shard, *command.mutable_set_setting());
   if (command.has_send()) command.mutable_send()->clear_heirs_checked_seq();
   if (!command.has_transaction()) return;
   log::Transaction& transaction = *command.mutable_transaction();
