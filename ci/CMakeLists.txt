@@ -40,3 +40,8 @@ chasqui_wanted(wanted sim)
 if(wanted AND CHASQUI_SANITIZE)
   chasqui_seeds(small_seeds small 6)
 endif()
+
+option(CHASQUI_MUTATION "define the targets of ./dev mutants, which need LLVM's headers" OFF)
+if(CHASQUI_MUTATION)
+  add_subdirectory(mutation EXCLUDE_FROM_ALL)
+endif()

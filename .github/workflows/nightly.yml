@@ -19,6 +19,7 @@ jobs:
         steps:
           - tests
           - regressions canaries marks answers bench
+          - mutants
           - released corruption restores backup_growth backup_bucket
           - firefox lemonldap random_page chaos properties slow_tests
           - seeds
