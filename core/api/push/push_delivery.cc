@@ -6,6 +6,7 @@
 
 #include "core/api/entry_points.h"
 #include "core/api/handlers.h"
+#include "core/api/issuers.h"
 #include "core/api/push/push.h"
 #include "core/api/push/quiet.h"
 #include "core/api/rows.h"
@@ -45,6 +46,15 @@ void add_done(const records::PushQueue::Item& item, std::uint64_t notified_seq, 
   done.set_notified_seq(notified_seq);
 }
 
+// A device gets pushes only while its token could read the messages.
+Task<bool> may_push(Call& call) {
+  if (!call.policy().push || shard::refuse_token(call.token, call.caller.row, {}, call.policy(), call.now().wall))
+    co_return false;
+  if (!shard::ends_with_issuer(call.token)) co_return true;
+  const bool is_ended = co_await has_ended(call, call.token.issuer());
+  co_return !is_ended;
+}
+
 struct DueItems {
   std::vector<PushNews> news;
   std::int64_t postponed_ms = 0;  // the time until the first postponed item is due; 0: there is none
@@ -52,11 +62,9 @@ struct DueItems {
 
 // Adds the items that need no notification to `finish`.
 DueItems select_due_items(const Call& call, DeviceId device, const records::PushQueue& queue,
-                          std::uint64_t seen_version, log::FinishPush& finish) {
+                          std::uint64_t seen_version, bool is_permitted, log::FinishPush& finish) {
   const Now now = call.now();
   const ActiveDevices& attention = call.context.attention;
-  const bool is_permitted =
-      call.policy().push && !shard::refuse_token(call.token, call.caller.row, {}, call.policy(), now.wall);
   DueItems due;
   for (const records::PushQueue::Item& item : queue.items()) {
     const std::int64_t wait_ms = std::min(item.queued_ms() - now.wall.ms, std::int64_t{0}) + ActiveDevices::lifetime_ms;
@@ -195,7 +203,8 @@ Task<> deliver_pushes(Call& call, UserId user, DeviceId device) {
         call.context.erasure_time.ms - call.token.push().renewed_ms() > subscription_lifetime_ms) {
       finish.set_outcome(log::FinishPush::GONE);
     } else if (call.token.has_push() && !needs_retry) {
-      due = select_due_items(call, device, queue, seen_version, finish);
+      const bool is_permitted = co_await may_push(call);
+      due = select_due_items(call, device, queue, seen_version, is_permitted, finish);
       for (const records::PushQueue::Item& item : queue.items()) seen_version = std::max(seen_version, item.version());
       const client::Quiet quiet = quiet_of(call.caller.row);
       const bool is_incomplete = co_await notify_of(call, quiet, due.news, queue.failures(), finish);

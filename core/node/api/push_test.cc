@@ -1,5 +1,6 @@
 // Push notifications where real processes cannot easily go: long waits, single shards that are down, and many chats.
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/testing/api_calls.h"
 #include "core/testing/town.h"
@@ -67,6 +68,27 @@ TEST_F(PushDelivery, a_new_leader_repeats_a_push_that_was_in_flight) {
   world.run_for(seconds(30));
   ASSERT_EQ(pushes.size(), 2U);
   EXPECT_EQ(pushes[1].chats(0).text(), "lunch?");
+}
+
+TEST_F(PushDelivery, a_guest_gets_none_after_the_token_of_its_application_is_revoked) {
+  const auto login_of = [](std::uint64_t user, const std::string& token) {
+    return Login{UserId(user), DeviceId(1), absl::HexStringToBytes(token.substr(token.rfind('.') + 1)), ""};
+  };
+  const auto bot = body<api::Account>(call(world, nullptr, create_bot, "handle: 'shop'"));
+  const auto token = body<api::Token>(call(world, nullptr, create_token, "user: 'shop' scopes: 'embed'"));
+  const Login shop = login_of(bot.id(), token.token());
+  const auto issued = body<api::EmbeddedLogin>(call(world, &shop, log_in_embedded, "external_id: 'a-1'"));
+  ask(login_of(issued.user(), issued.token()), set_push,
+      "endpoint: 'https://push.example/2' keys { p256dh: 'p' auth: 'a' }");
+  const std::string message = absl::StrCat("to: '", issued.handle(), "' text: 'hello'");
+  ask(ana, send_message, message);
+  world.run_for(seconds(5));
+  ASSERT_EQ(pushes.size(), 1U);
+
+  ASSERT_EQ(call(world, nullptr, revoke_device, "user: 'shop' device: 1").code, 0U);
+  ask(beto, send_message, message);
+  world.run_for(seconds(5));
+  EXPECT_EQ(pushes.size(), 1U);
 }
 
 TEST_F(PushDelivery, a_conversation_whose_shard_is_down_waits_without_blocking_the_others) {
