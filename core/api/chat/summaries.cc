@@ -92,6 +92,7 @@ Task<> get_receipts(Call& call, const MessageRequest& request, Receipts& respons
     receipt.mutable_user()->set_id(member.user());
     receipt.set_is_delivered(member.delivered());
     if (member.delivered_ms() != 0) receipt.set_delivered_ms(member.delivered_ms());
+    if (call.caller.row.reads_private()) continue;  // A user who sends no read receipts gets none.
     receipt.set_is_read(member.read());
     if (member.read_ms() != 0) receipt.set_read_ms(member.read_ms());
   }
