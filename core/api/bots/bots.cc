@@ -88,7 +88,7 @@ Task<> create_hook(Call& call, const CreateHookRequest& request, Token& response
     Query membership = group_query(call, conversation);
     membership.body.set_user(bot.id.value());
     const Result result = co_await call.try_ask(std::move(membership));
-    if (result.code() == client::PERMISSION_DENIED)
+    if (result.code() == client::PERMISSION_DENIED || !conversation.is_group())
       co_await call.fail(client::FAILED_PRECONDITION,
                          bot.row.handle() + " is not in that conversation: ask a member to add the bot first");
     if (!result.ok()) co_await call.fail(result.frame.error());
