@@ -170,6 +170,7 @@ struct Shard {
   int prefetch_rounds = 0;             // fetches so far for the entry that is to be applied next (prefetcher.h)
   RaftIndex flushed;                   // its state is durable up to this entry
   RaftIndex trimmed;                   // the last TrimLogs removed its log on disk up to this entry
+  RaftIndex files_asked_at;            // its commit index when a leader first asked whether it has all files
   std::uint64_t appends_synced = 0;    // of its replica's
   std::uint64_t applied_bytes = 0;     // of the entries that it has applied
   std::uint64_t events_as_leader = 0;  // the messages and other events that it has stored while it led

@@ -30,7 +30,10 @@ void Files::told(NodeId from, const peer::ShardFiles& told, Outputs& out) {
   if (told.are_here()) {
     Shard* shard = shards_.led(id);
     if (shard != nullptr && shard->leading->files_at.contains(from)) shard->leading->files_at[from].are_all = true;
-  } else if (shards_.find(id) != nullptr) {
+  } else if (Shard* learner = shards_.find(id)) {
+    // The comparison covers only the files that applied entries name. The leader asks again.
+    if (!learner->files_asked_at) learner->files_asked_at = learner->replica.commit_index();
+    if (learner->machine.applied_index() < learner->files_asked_at) return;
     all_asked_by_[id] = from;
     out.push_back(CompareBlobs{id, true});
   }
