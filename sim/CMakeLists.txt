@@ -53,6 +53,7 @@ chasqui_library(sim SUBDIRS api world plan hostile trace disk invariants canarie
   DEPS core_testing core_backup core_client core_restore proto api_proto backup_proto absl::status absl::statusor absl::strings absl::btree absl::flat_hash_map absl::str_format)
 target_sources(sim PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/film_page.cc)
 add_subdirectory(model)
+add_subdirectory(spec)
 file(GLOB cli CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cli/*.cc)
 add_library(sim_cli STATIC ${cli})
 target_sources(sim_cli PRIVATE ${CMAKE_SOURCE_DIR}/runtime/config/config_text.cc)  # an operator's file is read as chasquid reads its own
@@ -101,7 +102,7 @@ if(wanted)
     "MALLOC_PERTURB_=165 setarch -R ${sim_program} hashes ${few_backwards} --seconds 20")
   set_tests_properties(sim.pair_points_change_nothing_while_off sim.pair_order_memory_and_addresses
     PROPERTIES LABELS "release;sim" TIMEOUT 120)
-  set(libraries ${rooms} sim_points sim)
+  set(libraries ${rooms} sim_points sim sim_spec)
   list(TRANSFORM libraries REPLACE "(.+)" "$<TARGET_FILE:\\1>")
   add_test(NAME checks.symbols COMMAND ${CMAKE_SOURCE_DIR}/ci/checks/symbols ${libraries})
   add_test(NAME checks.traces COMMAND ${CMAKE_SOURCE_DIR}/ci/checks/traces ${CMAKE_BINARY_DIR}/bin/chasquid ${sim_program})

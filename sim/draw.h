@@ -78,6 +78,8 @@ enum class Concern : std::uint32_t {
   ArchivePlan = 180,
   Archives = 181,
   Settings = 190,
+  Scenario = 200,
+  ColdRows = 201,
 };
 
 __extension__ using Wide = unsigned __int128;

@@ -654,6 +654,19 @@ struct GrantsRetried {
   std::uint32_t node = 0;
   const RestoredGrants* grants = nullptr;
 };
+struct ServerFaultBegan {  // anything that may make a request fail, for this long
+  std::uint32_t node = 0;
+  Time length = 0;
+};
+struct ClockFrozen {
+  std::uint32_t node = 0;
+  Time length = 0;
+};
+struct ScenarioEnded {
+  std::uint32_t node = 0;
+  std::uint64_t requests = 0;
+  std::string failure;  // empty if every result was the specified one
+};
 struct ShardRowsFound {  // on an up-to-date replica, at the end of the run
   std::uint32_t node = 0;
   ShardId shard;
@@ -774,7 +787,8 @@ using FactKinds = std::variant<
     ReadinessProbed, GroupChanged, ReplicaErased, ReplicaMade, DecisionCompared, BackupRestored, LoneClockJumped,
     AccountCallMade, AccountCallAnswered, AccountRowFound, InvalidPayloadSent, BlobRowMissing, ApiSent, ApiRequested,
     ApiResponded, WebhookCalled, ShardRowsFound, PushServiceCalled, ChatObserved, HeartbeatLeft, ApiQueryLeft,
-    RecoveryChecked, RunContinued, SessionObserved, GrantsRetried, CallObserved, SettingRequested, SettingsHeld>;
+    RecoveryChecked, RunContinued, SessionObserved, GrantsRetried, CallObserved, SettingRequested, SettingsHeld,
+    ScenarioEnded, ServerFaultBegan, ClockFrozen>;
 
 template <class Known, class Variant>
 constexpr bool is_kind_of = false;

@@ -70,6 +70,8 @@
 #include "sim/invariants/i67_locality.h"
 #include "sim/invariants/i68_calls.h"
 #include "sim/invariants/i69_account_settings.h"
+#include "sim/invariants/i70_specification.h"
+#include "sim/invariants/i71_success.h"
 
 namespace chasqui::sim {
 
@@ -177,7 +179,9 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<LeaverFlags>(model_));
   invariants_.push_back(std::make_unique<CellsHold>(model_, shape));
   invariants_.push_back(std::make_unique<Locality>(shape));
-  invariants_.push_back(std::make_unique<CallAgreement>());
+  invariants_.push_back(std::make_unique<CallAgreement>(model_));
+  invariants_.push_back(std::make_unique<Specification>());
+  invariants_.push_back(std::make_unique<RequestsSucceed>());
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

@@ -68,8 +68,8 @@ void Tap::send_out(const SessionSend& out, bool leaves, std::vector<Fact>& facts
     if (leaves) watch_groups(out.session, frame, facts);
     if (hostile) continue;
     ++frames_down_;
-    // The response to an earlier acknowledgement may have waited for the next pong.
-    if (idle_ && !frame.has_acked())
+    // The response to an earlier acknowledgement may have waited for the next pong, but it comes only once.
+    if (idle_ && (!frame.has_acked() || !late_acks_.emplace(out.session, frame.request_id()).second))
       facts.push_back(IdleFrame{node_, out.session, frame.has_pong(), chasqui::describe(frame)});
     if (frame.request_id() == 0) {
       if (!leaves) continue;

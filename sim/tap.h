@@ -70,7 +70,8 @@ class Tap {
   std::map<SessionId, OfUser> greeted_;
   std::map<std::pair<SessionId, std::uint64_t>, DeviceId> leaving_;  // by request: the device that it ends; 0: its own
   bool idle_ = false;
-  std::uint64_t frames_up_ = 0;  // of honest sessions
+  std::set<std::pair<SessionId, std::uint64_t>> late_acks_;  // with their request IDs
+  std::uint64_t frames_up_ = 0;                              // of honest sessions
   std::uint64_t frames_down_ = 0;
   std::map<SessionId, std::uint64_t> unanswered_;  // requests
   std::vector<SessionId> answered_;                // in this step

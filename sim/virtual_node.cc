@@ -62,7 +62,10 @@ std::vector<StoreFlushed::Shard> VirtualNode::applied() const {
 ReadDone VirtualNode::serve(const Read& read) const {
   ReadDone done;
   done.read = read.read;
-  for (const RangeRead& range : read.ranges) done.results.push_back(store.read(range));
+  for (const RangeRead& range : read.ranges) {
+    store.load(range.begin);
+    done.results.push_back(store.read(range));
+  }
   return done;
 }
 

@@ -35,6 +35,9 @@ Report World::run() {
   Parts& world = *parts_;
   const Plan& plan = course.plan();
   world.rare_branches.begin();
+  // Requests for newer features fail until an upgrade has finished.
+  if (std::ranges::count(plan.items, ItemKind::Upgrade, &Item::kind) > 0)
+    course.see(ServerFaultBegan{0, Time{plan.seconds} * second + settle_bound_of(plan)});
   for (const auto& node : world.nodes) world.nodes.rises(*node);
   for (const auto& device : world.devices) {
     const std::uint64_t bits = course.noise(Concern::Connect, device->index, 0);

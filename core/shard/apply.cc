@@ -268,8 +268,7 @@ bool Machine::find_uncached_in_entry(std::string_view entry, std::vector<std::st
   const Place place{shard_, shards_, applied_index().next(), time_of(*decoded), level(), level_max_, &feed_rows_};
   const ShardView view(*overlay_, place, numbers_);
   for (const log::Command& command : decoded->commands()) {
-    if (needs_dry_run(command) && !CHASQUI_MAYBE("row_not_cached") && passes_dry_run(view, command, *overlay_, missing))
-      continue;
+    if (needs_dry_run(command) && passes_dry_run(view, command, *overlay_, missing)) continue;
     find_uncached(command, missing);  // a dry run finds one row at a time, and a prediction finds many
   }
   return overlay_->bytes() != bytes_before;

@@ -5,7 +5,6 @@
 #include "core/base/keys.h"
 #include "core/base/levels.h"
 #include "core/base/owed.h"
-#include "core/base/points.h"
 #include "core/shard/about.h"
 #include "core/shard/direct.h"
 #include "core/shard/everyone.h"
@@ -135,7 +134,7 @@ class ReadSet {
   // leaves nothing there. Returns nullopt if the row does not exist or is not cached.
   std::optional<std::string> peek(const std::string& key) {
     std::optional<CachedRow> row = overlay_.peek(key);
-    if (row && !CHASQUI_MAYBE("row_not_cached")) return std::move(row->value);
+    if (row) return std::move(row->value);
     missing_.push_back(key);
     return std::nullopt;
   }
@@ -147,7 +146,7 @@ class ReadSet {
   }
 
   bool load(const std::string& key) {
-    if (!CHASQUI_MAYBE("row_not_cached") && overlay_.load_cached(key)) return true;
+    if (overlay_.load_cached(key)) return true;
     missing_.push_back(key);
     return false;
   }

@@ -118,6 +118,7 @@ void Nodes::step(std::size_t node, Input in) {
   Outputs outputs;
   if (auto* read = std::get_if<StreamRowsRead>(&in); read != nullptr && on_stream_read) on_stream_read(node, *read);
   if (auto* read = std::get_if<ReadDone>(&in); read != nullptr && on_read) on_read(node, *read);
+  ++steps_;
   at(node).node->step({now_.mono, {now_.wall.ms + clock_ahead_ms[node]}}, std::move(in), outputs);
   carry_out(node, outputs);
 }
@@ -142,7 +143,9 @@ void Nodes::carry_out(std::size_t node, Outputs& outputs) {
       closed_.insert({node, close->session});
       machine.inputs.push_back(SessionClosed{close->session});
     } else if (auto* work = std::get_if<PasswordWork>(&output)) {
-      machine.inputs.push_back(PasswordHashed{work->call, PasswordHashed::Result::Done, "$argon2id$of-a-test"});
+      machine.inputs.push_back(on_password_work
+                                   ? on_password_work(*work)
+                                   : PasswordHashed{work->call, PasswordHashed::Result::Done, "$argon2id$of-a-test"});
     } else if (auto* answer = std::get_if<HttpAnswer>(&output)) {
       answers_[answer->call] = std::move(*answer);
     } else if (auto* file = std::get_if<FileAnswer>(&output)) {
@@ -308,7 +311,7 @@ Login Nodes::provision(const std::string& handle, std::size_t where) {
 
 Client Nodes::open(std::size_t node) {
   const Client client{node, SessionId(++last_session_)};
-  step(node, SessionOpened{client.session, Address{}});
+  step(node, SessionOpened{client.session, client_address});
   return client;
 }
 

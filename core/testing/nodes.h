@@ -55,6 +55,7 @@ class Nodes {
   void give_blob(std::size_t node, const std::string& hash) { at(node).blobs.insert(hash); }
   [[nodiscard]] bool has_blob(std::size_t node, const std::string& hash) { return at(node).blobs.contains(hash); }
   Client open(std::size_t node);
+  Address client_address{};  // of new sessions
   Client connect(std::size_t node, const Login& login, Version synced = Version(), std::uint64_t generation = 1);
   void send_frame(const Client& client, client::ClientFrame frame);
   [[nodiscard]] const std::vector<client::ServerFrame>& received(const Client& client) { return received_[client]; }
@@ -98,6 +99,7 @@ class Nodes {
   [[nodiscard]] MemStore& store(std::size_t node) { return machines_.at(node - 1).store; }
   [[nodiscard]] std::size_t count() const { return machines_.size(); }
   [[nodiscard]] Now now() const { return now_; }
+  [[nodiscard]] std::uint64_t steps() const { return steps_; }  // of all nodes
   [[nodiscard]] std::size_t shards_led(std::size_t node) const { return machines_.at(node - 1).leads.size(); }
   // Which running node leads the shard; 0: none.
   [[nodiscard]] std::size_t leader_of(ShardId shard) const;
@@ -121,6 +123,7 @@ class Nodes {
   std::map<CallId, ApiAnswer> api_answers;
   // Returns the response to ExternalWork, or nullopt for none.
   std::function<std::optional<std::string>(const std::string& request)> on_external_work;
+  std::function<PasswordHashed(const PasswordWork&)> on_password_work;  // by default, every password is right
   Duration link_time = milliseconds(1);
   bool files_travel = true;  // from node to node
 
@@ -180,6 +183,7 @@ class Nodes {
   std::int64_t wall_at_zero_ms_ = 1'700'000'000'000;
   std::uint64_t last_session_ = 0;
   std::uint64_t last_call_ = 0;
+  std::uint64_t steps_ = 0;
   std::uint64_t breaks_ = 0;
   std::map<Client, std::vector<client::ServerFrame>> received_;
   std::set<Client> closed_;

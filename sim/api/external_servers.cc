@@ -38,6 +38,7 @@ void ExternalServers::serve(VirtualNode& node, const ExternalWork& work) {
   std::uint64_t delay_ms = dice_.log_roll(1, has_faults ? 1'000 : 10);
   const bool has_time_to_hang = now() + 60 * second < Time{plan_.seconds} * second;
   if (fails && has_time_to_hang && dice_.chance(50'000)) delay_ms = 65'000;  // after the core's own timeout
+  if (fails && !request.has_delivery()) see(ServerFaultBegan{node.index, static_cast<Time>(delay_ms) * millisecond});
   respond(node, work, response, delay_ms);
 }
 

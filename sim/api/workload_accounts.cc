@@ -3,27 +3,11 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/digest.h"
 #include "core/shard/totp.h"
+#include "sim/api/base32.h"
 #include "sim/api/workload.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
-namespace {
-
-std::string from_base32(const std::string& encoded) {
-  std::string bytes;
-  std::uint32_t buffer = 0;
-  int bits = 0;
-  for (const char digit : encoded) {
-    buffer = buffer << 5 | static_cast<std::uint32_t>(digit >= 'A' ? digit - 'A' : digit - '2' + 26);
-    bits += 5;
-    if (bits < 8) continue;
-    bits -= 8;
-    bytes.push_back(static_cast<char>(buffer >> bits));
-  }
-  return bytes;
-}
-
-}  // namespace
 
 ApiWorkload::Account& ApiWorkload::remember(std::uint64_t id, const std::string& handle, bool is_bot) {
   const auto known = std::ranges::find(accounts_, UserId(id), &Account::id);

@@ -41,6 +41,22 @@ std::optional<std::string> SimStore::get(std::string_view key) const {
   return it->second;
 }
 
+std::optional<CachedRow> SimStore::get_cached(std::string_view key) const {
+  const std::uint64_t hash = cold_ppm_ == 0 ? 0 : xxh3_64(key);
+  if ((hash ^ cold_salt_) % 1'000'000 < cold_ppm_ && !loaded_.contains(hash)) return std::nullopt;
+  return CachedRow{get(key)};
+}
+
+void SimStore::evict(std::uint64_t cold_ppm, std::uint64_t salt) {
+  cold_ppm_ = cold_ppm;
+  cold_salt_ = salt;
+  loaded_.clear();
+}
+
+void SimStore::load(const std::string& key) const {
+  if (cold_ppm_ != 0) loaded_.insert(xxh3_64(key));
+}
+
 void SimStore::write(const WriteBatch& batch) {
   Undo undo;
   undo.reserve(batch.writes.size());

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,7 +21,12 @@ namespace chasqui::sim {
 class SimStore : public Store {
  public:
   [[nodiscard]] std::optional<std::string> get(std::string_view key) const override;
+  [[nodiscard]] std::optional<CachedRow> get_cached(std::string_view key) const override;
   void write(const WriteBatch& batch) override;
+
+  // From now on this share of the keys, which `salt` selects, is not cached until it is read by load().
+  void evict(std::uint64_t cold_ppm, std::uint64_t salt);
+  void load(const std::string& key) const;
 
   using Rows = absl::btree_map<std::string, std::string>;
   // What a Read output asks, from the state as it is now, or as it was.
@@ -55,6 +61,9 @@ class SimStore : public Store {
   Rows rows_;
   std::deque<Undo> undo_;  // one for each batch since the flush
   std::uint64_t flushed_ = 0;
+  std::uint64_t cold_ppm_ = 0;
+  std::uint64_t cold_salt_ = 0;
+  mutable std::set<std::uint64_t> loaded_;  // hashes of keys
   Watcher watcher_;
   std::vector<std::uint64_t> digests_;  // by shard; the sum of its rows' hashes
 

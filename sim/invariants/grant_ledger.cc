@@ -5,6 +5,7 @@
 
 #include "absl/strings/escaping.h"
 #include "core/base/keys.h"
+#include "core/base/levels.h"
 #include "core/shard/records.h"
 
 namespace chasqui::sim {
@@ -124,6 +125,8 @@ void GrantLedger::follow_grant(const std::string& secret_hash, const Grant& foun
   const std::string stored = issuer.SerializeAsString();
   if (std::exchange(grant.stored_issuer, stored) == stored && !is_new) return;
   Dependency dependency{commit, {}};
+  // access.md: a grant from before the upgrade to this level has an unknown issuer, and outlives it.
+  if (model_.level({0, commit.shard}) < levels::grants) dependency.chains.insert(Chain());
   for (auto& [number, request] : requests_) {
     if (request.subject != (is_new ? subject : "keep " + grant.holder)) continue;
     add_present_chains(request);

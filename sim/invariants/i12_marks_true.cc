@@ -29,9 +29,10 @@ void MarksTrue::see(Time at, const Fact& fact) {
   } else if (const auto* entry = std::get_if<EntryCommitted>(&fact)) {
     committed(at, *entry);
   } else if (const auto* step = std::get_if<OperatorStep>(&fact)) {
-    // One freeze stays within the allowed clock error, but overlapping freezes of one node can exceed it.
-    const bool is_frozen_again = step->step == "frozen_clock" && !frozen_clocks_.insert(step->node).second;
-    if (step->step == "wall_jump" || is_frozen_again) wrong_clocks_.insert(step->node);
+    if (step->step == "wall_jump") wrong_clocks_.insert(step->node);
+  } else if (const auto* frozen = std::get_if<ClockFrozen>(&fact)) {
+    Freeze& freeze = freezes_[frozen->node];
+    freeze = {at < freeze.until ? freeze.since : at, std::max(freeze.until, at + frozen->length)};
   }
 }
 
@@ -60,7 +61,15 @@ void MarksTrue::committed(Time at, const EntryCommitted& committed) {
   const bool wrong = cluster_ ? !wrong_clocks_.empty() : wrong_clocks_.contains(committed.node);
   if (entry.time.ms == 0 || wrong) return;
   const std::int64_t error = entry.time.ms - committed.wall_ms;
-  check(error <= clock_error_max_ms && error >= -clock_error_max_ms, at, [&] {
+  // Overlapping freezes can hold a clock back for more than a minute. The entries of that time may commit later.
+  const bool was_frozen =
+      error < 0 && std::ranges::any_of(
+                       freezes_,
+                       [&](const auto& one) {
+                         return (cluster_ || one.first == committed.node) &&
+                                (one.second.until - one.second.since) / millisecond + clock_error_max_ms / 2 > -error;
+                       });
+  check(error <= clock_error_max_ms && (error >= -clock_error_max_ms || was_frozen), at, [&] {
     return absl::StrCat("entry ", entry.index.value(), " of shard ", entry.shard.shard.value(), " at node ",
                         committed.node, " has a log time ", error, " ms off, and its clock was right");
   });

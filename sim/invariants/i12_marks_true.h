@@ -3,6 +3,7 @@
 // a shard's next leader goes on from the time to which the one before has brought it.
 #pragma once
 
+#include <map>
 #include <set>
 
 #include "sim/invariants/invariant.h"
@@ -24,8 +25,12 @@ class MarksTrue : public Invariant {
 
   const Model& model_;
   bool cluster_;
-  std::set<std::uint32_t> wrong_clocks_;   // of nodes whose wall clock was ever set
-  std::set<std::uint32_t> frozen_clocks_;  // The nodes whose clock has been frozen at least once.
+  std::set<std::uint32_t> wrong_clocks_;  // of nodes whose wall clock was ever set
+  struct Freeze {
+    Time since = 0;
+    Time until = 0;
+  };
+  std::map<std::uint32_t, Freeze> freezes_;  // the latest of each node
 };
 
 }  // namespace chasqui::sim

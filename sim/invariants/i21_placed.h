@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -18,7 +19,8 @@ class Placed : public Invariant {
  public:
   explicit Placed(ClusterShape shape) : Invariant(21, "shards move without harm"), shape_(std::move(shape)) {}
   void see(Time at, const Fact& fact) override {
-    if (const auto* lost = std::get_if<ReplicaLost>(&fact)) with_lost_store_.insert(lost->shard);
+    if (const auto* lost = std::get_if<ReplicaLost>(&fact); lost != nullptr && lost->on)
+      lost_[lost->shard].insert(lost->node);
     if (const auto* group = std::get_if<GroupChanged>(&fact)) changed(at, *group);
     if (const auto* place = std::get_if<ShardPlaced>(&fact)) {
       shape_.replicas.resize(std::max<std::size_t>(shape_.replicas.size(), place->shard.value() + 1));
@@ -36,8 +38,13 @@ class Placed : public Invariant {
 
  private:
   void changed(Time at, const GroupChanged& fact) {
-    if (!fact.is_committed || with_lost_store_.contains(fact.shard)) return;
-    const std::size_t before = shape_.replicas[fact.shard.value()].size();
+    if (!fact.is_committed) return;
+    // A lost store excuses only the removal of its own replica, once.
+    const auto has_to_stay = [&](std::uint32_t node) {
+      return std::ranges::count(fact.voters, node) > 0 || lost_[fact.shard].erase(node) == 0;
+    };
+    const auto before =
+        static_cast<std::size_t>(std::ranges::count_if(shape_.replicas[fact.shard.value()], has_to_stay));
     check(fact.voters.size() >= std::min(before, meta::replicas_wanted), at, [&] {
       return absl::StrCat("shard ", fact.shard.value(), " had ", before, " voters, and has ", fact.voters.size());
     });
@@ -61,7 +68,7 @@ class Placed : public Invariant {
   }
 
   ClusterShape shape_;
-  std::set<ShardId> with_lost_store_;
+  std::map<ShardId, std::set<std::uint32_t>> lost_;  // nodes
 };
 
 }  // namespace chasqui::sim

@@ -80,6 +80,11 @@ void Pushes::follow_preferences(const LoggedCommand& command) {
 
 void Pushes::observed(const Fact& fact) {
   if (const auto* taken = std::get_if<FrameTaken>(&fact)) return follow_attention(*taken);
+  if (const auto* left = std::get_if<FrameLeft>(&fact);
+      left != nullptr && left->frame->has_pong() && subscribers_.contains(left->user)) {
+    for (auto& [id, target] : subscribers_.at(left->user).targets)
+      target.is_active |= target.report == std::tuple(left->node, left->session, left->frame->request_id());
+  }
   if (const auto* call = std::get_if<PushServiceCalled>(&fact)) return check_push(call->node, *call->attempt);
   if (const auto* step = std::get_if<OperatorStep>(&fact)) has_clock_frozen_ |= step->step == "frozen_clock";
   if (const auto* changed = std::get_if<LeadChanged>(&fact)) {  // Attention is only in the leader's memory.
@@ -144,8 +149,10 @@ void Pushes::follow_attention(const FrameTaken& taken) {
   if (!taken.frame->has_attention() || !subscribers_.contains(taken.user)) return;
   Subscriber& subscriber = subscribers_.at(taken.user);
   Target& target = subscriber.targets[taken.id];
-  target.is_active = taken.frame->attention().is_active();
-  if (!target.is_active) return;
+  target.is_active = false;  // until the response shows that the report has reached the leader
+  target.report = {};
+  if (!taken.frame->attention().is_active()) return;
+  target.report = {taken.node, taken.session, taken.frame->request_id()};
   subscriber.active_at = target.active_at = now_;
   target.due.clear();
 }

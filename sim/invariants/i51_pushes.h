@@ -43,6 +43,7 @@ class Pushes : public ApiInvariant {
     std::optional<Time> changed_at;  // of the fields above; none if the device has never subscribed
     std::optional<Time> active_at;   // of its last report of activity
     bool is_active = false;
+    std::tuple<std::uint32_t, SessionId, std::uint64_t> report;  // its node, session and request
     std::vector<Due> due;
     std::map<std::uint32_t, Sender> senders;  // by node
   };

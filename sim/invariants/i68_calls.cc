@@ -37,6 +37,14 @@ void CallAgreement::check_state(Time at, const CallObserved& fact, Local& local)
   if (before != state.phase()) local = {{}, at};
   local.state = state;
   if (is_restored_ || state.seq() == 0) return;
+  if (model_ != nullptr && state.phase() == CallState::RINGING) {
+    // A user who has ever set a gate may have opened it for a moment.
+    const ConversationId id = ConversationId::parse(state.conversation()).value_or(ConversationId());
+    const Model::Conversation* chat = model_->conversation(id);
+    const bool is_open = chat != nullptr && chat->gates.contains(fact.user) && chat->gates.at(fact.user).is_open();
+    check(is_open || model_->accounts().stances().contains({fact.user, id.other_than(fact.user)}), at,
+          violation("rings for a stranger"));
+  }
   Agreed& agreed = agreed_[{state.conversation(), state.seq()}];
   if (state.phase() == CallState::ACTIVE) {
     const auto answerer = state.is_outgoing() ? state.peer_device() : static_cast<std::uint32_t>(fact.id.value());

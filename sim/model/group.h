@@ -67,6 +67,10 @@ class GroupModel {
   [[nodiscard]] Seq joined(UserId user) const;                    // by which event; 0: he is no member
   [[nodiscard]] bool is_member(UserId user) const { return members_.contains(user); }
   [[nodiscard]] std::size_t size() const { return members_.size(); }
+  [[nodiscard]] const client::GroupPermissions& permissions() const { return may_; }
+  [[nodiscard]] client::GroupRole everyone_role() const { return everyone_role_; }
+  [[nodiscard]] const std::set<UserId>& banned() const { return banned_; }
+  [[nodiscard]] const std::deque<UserId>& join_requests() const { return requests_; }
   // In which respect a stored group is another; empty: in none.
   [[nodiscard]] std::string difference(const state::Group& row) const;
   // Likewise a group as a member is told of it: who is there, since when, and with which role.

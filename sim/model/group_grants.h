@@ -44,6 +44,8 @@ class GroupGrantsModel {
   [[nodiscard]] bool is_invited(UserId user) const { return invitations_.contains(user); }
   [[nodiscard]] UserId sender_of(UserId user) const;  // 0: the user is not invited, or the sender is unknown
   [[nodiscard]] const std::map<std::string, Link>& links() const { return links_; }
+  [[nodiscard]] const std::deque<UserId>& invited() const { return order_; }
+  [[nodiscard]] const Issuer& issuer_of(UserId invited) const { return invitations_.at(invited).issuer; }
   // Whether the invitation at seq `invited` has ended at a level at which the user's devices learn of that.
   [[nodiscard]] bool must_not_show(UserId user, Seq invited) const;
   // Returns the respect in which a stored group differs, or an empty string.

@@ -150,25 +150,10 @@ Model::Answer Model::send_to_group(const LoggedEntry& entry, const LoggedSend& s
   const std::optional<client::GroupChange> said = change_of(entry, send);
   const client::GroupChange* change = said ? &*said : nullptr;
   GroupModel& group = groups_.at(send.conversation);
-  Conversation** known = by_id_.find(send.conversation);
-  std::uint32_t refusal = send.refused;
-  if (refusal == 0 && change != nullptr) {
-    refusal = send.sender == server_user ? group.refuses_server(*change, UserId(send.key->departed()))
-                                         : group.refuses(level_, send.sender, entry.time, *change);
-  }
-  if (refusal == 0 && change != nullptr && change->edit().has_picture() && lacks_blob(send)) {
-    refusal = client::FAILED_PRECONDITION;
-  }
+  std::uint32_t refusal = refused_by_group(group, entry, send);
   if (refusal == 0 && change != nullptr && group.must_be_let_in(send.sender, entry.time, *change)) {
     ask_to_join(entry, send);
     refusal = client::FAILED_PRECONDITION;
-  }
-  if (refusal == 0 && change == nullptr) {
-    const bool by_moderator = send.key && send.key->by_moderator();
-    if (!by_moderator) refusal = group.refuses_message(send.sender, entry.time, send);
-    const bool is_admin = !by_moderator && group.is_admin(send.sender);
-    if (refusal == 0) refusal = refused(known == nullptr ? Conversation() : **known, entry, send, is_admin);
-    if (refusal == 0 && lacks_blob(send)) refusal = client::FAILED_PRECONDITION;
   }
   if (refusal != 0) return {static_cast<client::Code>(refusal), Seq(), entry.time};
   const Seq seq = append(entry, send);

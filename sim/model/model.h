@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -150,6 +151,8 @@ class Model {
   [[nodiscard]] const Event* event(const ConversationId& id, Seq seq) const;  // none: there is no such event
   // None: that number was never taken.
   [[nodiscard]] const Answer* answer(const ConversationId& id, UserId sender, DeviceId device, OutboxSeq number) const;
+  // The code that the send would get if it were applied at that time. A join request that must wait is OK here.
+  [[nodiscard]] client::Code refusal_of(const LoggedSend& send, LogTime now) const;
   // The last number that was taken.
   [[nodiscard]] OutboxSeq taken(const ConversationId& id, UserId sender, DeviceId device) const;
   // Of a group by its members' times, of a direct conversation by its name.
@@ -225,6 +228,8 @@ class Model {
   [[nodiscard]] bool is_admitted(const LoggedEntry& entry, const LoggedSend& send);
   Answer send_direct(const LoggedEntry& entry, const LoggedSend& send);
   Answer send_to_group(const LoggedEntry& entry, const LoggedSend& send);
+  [[nodiscard]] std::uint32_t refused_by_group(const GroupModel& group, const LoggedEntry& entry,
+                                               const LoggedSend& send) const;
   Answer send_with_key(const LoggedEntry& entry, const LoggedSend& send);
   client::Code transact(const LoggedEntry& entry, const log::Transaction& transaction);
   void apply(const LoggedEntry& entry, const LoggedTransaction& logged);
@@ -329,5 +334,9 @@ class Model {
   std::map<std::tuple<LoggedShard, UserId, ConversationId>, Parked> parked_;  // by the shard that owes it
   std::vector<Untold> untold_;
 };
+
+// The settings after a valid change. A hidden message gets no star.
+[[nodiscard]] client::ChatSettings changed_settings(client::ChatSettings settings, const client::ChangeChat& change,
+                                                    const std::function<bool(Seq)>& is_hidden);
 
 }  // namespace chasqui::sim

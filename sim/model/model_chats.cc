@@ -5,6 +5,25 @@
 
 namespace chasqui::sim {
 
+client::ChatSettings changed_settings(client::ChatSettings settings, const client::ChangeChat& change,
+                                      const std::function<bool(Seq)>& is_hidden) {
+  if (change.has_muted_until_ms()) settings.set_muted_until_ms(change.muted_until_ms());
+  if (change.has_allows_mentions()) settings.set_allows_mentions(change.allows_mentions());
+  if (change.has_is_archived()) settings.set_is_archived(change.is_archived());
+  if (change.has_is_pinned()) settings.set_is_pinned(change.is_pinned());
+  if (change.is_archived()) settings.set_is_pinned(false);
+  if (change.is_pinned()) settings.set_is_archived(false);
+  if (change.has_is_marked_unread()) settings.set_is_marked_unread(change.is_marked_unread());
+  if (change.has_deleted_seq()) settings.set_deleted_seq(change.deleted_seq());
+  std::set<std::uint64_t> stars(settings.starred().begin(), settings.starred().end());
+  for (const std::uint64_t seq : change.star()) {
+    if (!is_hidden(Seq(seq))) stars.insert(seq);
+  }
+  for (const std::uint64_t seq : change.unstar()) stars.erase(seq);
+  settings.mutable_starred()->Assign(stars.begin(), stars.end());
+  return settings;
+}
+
 client::Code Model::change_chat(const LoggedEntry& entry, const LoggedChat& chat) {
   constexpr std::int64_t year_9999_ms = 253'402'300'799'000;
   constexpr int stars_max = 1'000;
@@ -18,22 +37,10 @@ client::Code Model::change_chat(const LoggedEntry& entry, const LoggedChat& chat
   if (!listed.changed) return client::NOT_FOUND;
   if (change.has_if_hides() && change.if_hides() != listed.hides) return client::ABORTED;
 
-  client::ChatSettings settings = chat_settings(chat.user, chat.conversation);
-  if (change.has_muted_until_ms()) settings.set_muted_until_ms(change.muted_until_ms());
-  if (change.has_allows_mentions()) settings.set_allows_mentions(change.allows_mentions());
-  if (change.has_is_archived()) settings.set_is_archived(change.is_archived());
-  if (change.has_is_pinned()) settings.set_is_pinned(change.is_pinned());
-  if (change.is_archived()) settings.set_is_pinned(false);
-  if (change.is_pinned()) settings.set_is_archived(false);
-  if (change.has_is_marked_unread()) settings.set_is_marked_unread(change.is_marked_unread());
-  if (change.has_deleted_seq()) settings.set_deleted_seq(change.deleted_seq());
-  std::set<std::uint64_t> stars(settings.starred().begin(), settings.starred().end());
-  for (const std::uint64_t seq : change.star()) {
-    if (!is_hidden(chat.user, chat.conversation, Seq(seq))) stars.insert(seq);
-  }
-  for (const std::uint64_t seq : change.unstar()) stars.erase(seq);
-  if (stars.size() > stars_max) return client::FAILED_PRECONDITION;
-  settings.mutable_starred()->Assign(stars.begin(), stars.end());
+  client::ChatSettings settings = changed_settings(chat_settings(chat.user, chat.conversation), change, [&](Seq seq) {
+    return is_hidden(chat.user, chat.conversation, seq);
+  });
+  if (settings.starred_size() > stars_max) return client::FAILED_PRECONDITION;
   store_chat(entry, chat.user, chat.conversation, std::move(settings));
   return client::OK;
 }

@@ -131,6 +131,8 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
   X(OwnGroup, "own_group",                                                                                             \
     "hostile user `subject` runs a group with valid and invalid requests; fields as for a trick")                      \
   X(Api, "api", "a user, bot or administrator makes requests to the HTTP API, drawn by `object`")                      \
+  X(Scenario, "scenario",                                                                                              \
+    "`size` generated requests, drawn by `object`, run on a server of their own; subject 1: a cluster")                \
   X(Retention, "retention", "the operator sets the retention period to `size` seconds")                                \
   X(Grants, "grants", "an administrator or a device issues grants, which are then ended and used; drawn by `object`")  \
   X(Destination, "destination",                                                                                        \
@@ -207,7 +209,8 @@ struct Item {
   X(unread_ppm, 150000, "share of the users who read nothing in the second half of the run")                           \
   X(archive_ms, 0, "between two rounds of the continuous backup; 0: there is none")                                    \
   X(unarchived, 0, "from 1: the process that has no backup destination; 0: all have one")                              \
-  X(uncached_ppm, 0, "share of the predicted rows that are not cached, so that they are prefetched")                   \
+  X(uncached_ppm, 0, "share of the rows that leave the cache at each start and each flush of a store")                 \
+  X(old_level, 1, "the feature level of the program with which a node begins if the plan upgrades it")                 \
   X(sign_up_s, 0, "people sign up within this time from the start, except for the first two; 0: all immediately")      \
   X(local_ms, 0, "most that a message within one region may take (I67); devices then stay in their region")            \
   X(few, 0, "most that is kept where a bound of the core (CHASQUI_FEW) allows more; 0: as much as the bound")

@@ -18,9 +18,20 @@ void draw_grants(Plan& plan) {
   }
 }
 
+// A scenario would dominate the cost of a short plan. A cluster costs more for each request.
+void draw_scenario(Plan& plan) {
+  Dice dice(plan.seed, Concern::Scenario, 1);
+  if (plan.seconds < 30 || !dice.chance(300'000)) return;
+  Item item{.kind = ItemKind::Scenario, .subject = plan.is_cluster() ? 1U : 0U};
+  item.object = static_cast<std::uint32_t>(dice.bits());
+  item.size = dice.roll(300, plan.is_cluster() ? 500 : 1'000);
+  plan.items.push_back(item);
+}
+
 }  // namespace
 
 void draw_api(Plan& plan) {
+  draw_scenario(plan);
   Dice dice(plan.seed, Concern::ApiPlan, 0);
   const bool measures_scale = plan.nodes > 48 || plan.owners.size() > 1'000;
   if (measures_scale || plan.clusters() > 1 || plan.plan_class == PlanClass::Beyond || !dice.chance(450'000)) return;

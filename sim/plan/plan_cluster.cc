@@ -167,6 +167,9 @@ void upgrade(Plan& plan) {
   const bool goes_back = dice.chance(300'000);
   const bool one_stays = dice.chance(200'000);
   if (!on || plan.nodes > dozens_most || !make_room(plan)) return;
+  constexpr std::uint32_t released_levels[] = {1, 7, 9, 16};
+  const std::uint32_t old_level = released_levels[dice.roll(0, std::size(released_levels) - 1)];
+  plan.knobs.old_level = old_level;
   Time at = Time{plan.seconds} * second / 100 * static_cast<Time>(percent);
   const auto restart = [&](std::uint64_t node, std::uint32_t level) {
     const auto subject = static_cast<std::uint32_t>((first + node) % plan.nodes);
@@ -175,9 +178,9 @@ void upgrade(Plan& plan) {
   };
   for (std::uint64_t node = 0; node < old; ++node) {
     const bool stays = one_stays && node + 1 == old;
-    restart(node, stays ? levels::first : levels::newest);
+    restart(node, stays ? old_level : levels::newest);
     if (!goes_back || node > 0 || stays) continue;
-    restart(node, levels::first);
+    restart(node, old_level);
     restart(node, levels::newest);
   }
 }

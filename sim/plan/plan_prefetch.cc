@@ -23,9 +23,12 @@ void isolate_with(Plan& plan, const Item& stuck, Time length) {
 
 void draw_prefetch_faults(Plan& plan) {
   Dice dice(plan.seed, Concern::IdlePlan, 2);
+  Dice cache(plan.seed, Concern::ColdRows, 0);
+  if (plan.plan_class != PlanClass::Calm && plan.nodes <= 48 && cache.chance(400'000))
+    plan.knobs.uncached_ppm = cache.log_roll(50'000, 1'000'000);
   const bool is_suitable = plan.is_cluster() && plan.is_founder(2) && plan.nodes <= 48 && plan.seconds <= 300;
   if (!is_suitable || plan.plan_class != PlanClass::Swarm || !dice.chance(300'000)) return;
-  plan.knobs.uncached_ppm = dice.log_roll(20'000, 400'000);
+  plan.knobs.uncached_ppm = dice.log_roll(200'000, 1'000'000);
   const Time length = static_cast<Time>(dice.roll(3'000, 6'000)) * millisecond;
   const std::uint64_t choice = dice.roll(0, 3);
   if (choice == 0) {  // a follower falls behind, or is elected, while an entry waits

@@ -33,6 +33,13 @@ void leave_time_to(Plan& plan, std::uint32_t nodes) {
 void leave_time(Plan& plan) {
   if (plan.plan_class == PlanClass::Beyond) return;
   leave_time_to(plan, plan.nodes);
+  // Once a machine has vanished, a partition takes the quorum of its shards away, and nobody can even sign up.
+  const bool loses_machine = std::ranges::count(plan.items, ItemKind::Vanish, &Item::kind) > 0;
+  for (Item& item : plan.items) {
+    const bool is_partition =
+        item.kind == ItemKind::Isolate || item.kind == ItemKind::Split || item.kind == ItemKind::Cut;
+    if (loses_machine && is_partition) item.length = std::min(item.length, Time{plan.seconds} * second / 4);
+  }
   // Those that join later can do nothing without a single founder.
   const bool has_one_founder = plan.knobs.joiners > 0 && !plan.is_founder(1);
   if (has_one_founder) leave_time_to(plan, static_cast<std::uint32_t>(plan.knobs.per_process));

@@ -23,7 +23,9 @@ void Calls::act(Device& device, const Item& item) {
   if (call != nullptr && call->phase() != CallState::RINGING)
     return chance_ppm(bits, 300'000) ? command(device, *call, CallCommand::HANG_UP) : send_signal(device, *call);
   const auto& contacts = plan_.contacts[device.person];
-  const std::uint32_t contact = contacts[item.object % contacts.size()];
+  const std::uint32_t anybody = plan_.owners[item.object % plan_.owners.size()];
+  const bool calls_stranger = anybody != device.person && chance_ppm(bits, 200'000);
+  const std::uint32_t contact = calls_stranger ? anybody : contacts[item.object % contacts.size()];
   const bool is_ringing = call != nullptr;
   if (!is_ringing) start(device, world_.people[contact]);
   for (std::uint32_t index = 0; index < plan_.owners.size(); ++index) {

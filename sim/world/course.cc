@@ -98,7 +98,7 @@ Report Course::report() {
   report.hash = hash_.now();
   report.checkpoints = hash_.checkpoints();
   report.simulated = now_;
-  report.events = events_;
+  report.events = events_ + outside_events_;
   report.sent = sent_;
   report.accepted = judge_.accepted();
   report.delivered = delivered_;

@@ -33,6 +33,8 @@ class Course {
   [[nodiscard]] Time now() const { return now_; }
   [[nodiscard]] std::uint64_t event() const { return event_; }  // the number of the one that is under way
   [[nodiscard]] std::uint64_t events() const { return events_; }
+  // Adds the node steps of a scenario to the report.
+  void count_outside_events(std::uint64_t count) { outside_events_ += count; }
   void push(Time at, EventKind kind, std::uint32_t subject, std::uint64_t object);
   // The next event, which happens now; none: nothing more will.
   [[nodiscard]] std::optional<Event> next();
@@ -73,6 +75,7 @@ class Course {
   Time now_ = 0;
   std::uint64_t event_ = 0;
   std::uint64_t events_ = 0;
+  std::uint64_t outside_events_ = 0;
   std::uint64_t last_token_ = 0;
   Time healed_at_ = -1;
   Time last_turn_ = 0;

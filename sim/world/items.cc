@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/world/parts.h"
+#include "sim/world/scenarios.h"
 
 namespace chasqui::sim {
 namespace {
@@ -16,6 +17,20 @@ bool is_of_node(ItemKind kind) {
   return kind == ItemKind::Pause || kind == ItemKind::SlowDisk || kind == ItemKind::StuckDisk ||
          kind == ItemKind::BreakAll || kind == ItemKind::WallJump || kind == ItemKind::Corrupt ||
          kind == ItemKind::StuckPrefetch || is_cut(kind);
+}
+
+// How long the item may make requests fail, or nullopt if it must not.
+std::optional<Time> outage_of(const Item& item, const Plan& plan) {
+  using enum ItemKind;
+  constexpr ItemKind timed[] = {Crash,     PowerCut, Pause,       Stop,      SlowDisk,   StuckDisk, StuckPrefetch,
+                                FullDisk,  SlowCpu,  FrozenClock, Cut,       Isolate,    Split,     LinkBreak,
+                                LinkStall, NoQuorum, LeaderParts, LostFiles, RottenFiles};
+  // These end with a repair or with an operator's action, and a clock that has jumped stays wrong.
+  constexpr ItemKind lasting[] = {SyncError, Damage, LostSyncs, Wipe, Rot,     Corrupt,
+                                  StaleDisk, Vanish, Remove,    Join, AddCell, WallJump};
+  if (std::ranges::count(timed, item.kind) > 0) return item.length;
+  if (std::ranges::count(lasting, item.kind) > 0) return Time{plan.seconds} * second + settle_bound_of(plan);
+  return std::nullopt;
 }
 
 bool hits_node_at_mark(ItemKind kind) {
@@ -92,6 +107,7 @@ void Items::start(const Item& item) {
     case ItemKind::Api:
     case ItemKind::Grants:
     case ItemKind::Retention: return world_.http_api.start(item);
+    case ItemKind::Scenario: return run_scenario(course_, item);
     case ItemKind::OwnGroup:
 #define CHASQUI_SIM_TRICK(name, word, meaning) case ItemKind::name:
       CHASQUI_SIM_TRICKS(CHASQUI_SIM_TRICK)
@@ -171,6 +187,8 @@ void Items::tell(const Item& item, const VirtualNode& node) const {
   if (tracing()) {
     trace(absl::StrCat("fault: ", word(item.kind), " ", item.subject, " for ", item.length / millisecond, " ms"));
   }
+  if (const auto outage = outage_of(item, plan_)) see(ServerFaultBegan{node.index, *outage});
+  if (item.kind == ItemKind::FrozenClock) see(ClockFrozen{node.index, item.length});
   const bool clock_lags = item.kind == ItemKind::FrozenClock && item.length > 4 * second;
   if (is_of_node(item.kind) || clock_lags) see(OperatorStep{node.index, word(item.kind)});
 }

@@ -69,6 +69,7 @@ void Nodes::rises(VirtualNode& node) {
   world_.identities.started(node);
   world_.retention.started(node);
   if (options_.on_node) options_.on_node(node.index, config, seed);
+  node.store.evict(plan_.knobs.uncached_ppm, noise(Concern::ColdRows, node.index, node.store.version()));
   node.node = std::make_unique<Node>(config, node.store, node.log.image(), seed);
   if (tracing()) trace(absl::StrCat("node ", node.index, " starts, life ", node.incarnation));
   world_.archives.started(node);
@@ -333,6 +334,7 @@ void Nodes::flush_due(VirtualNode& node) {
 }
 
 void Nodes::flush_done(VirtualNode& node) {
+  node.store.evict(plan_.knobs.uncached_ppm, noise(Concern::ColdRows, node.index, node.store.version()));
   if (!node.image) node.store.flush(node.flush_version);  // else it only says so
   feed(node, StoreFlushed{std::exchange(node.flush_applied, {})});
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "sim/world/account_calls.h"
+#include "sim/world/archive_audit.h"
 #include "sim/world/archives.h"
 #include "sim/world/asks.h"
 #include "sim/world/auditors.h"
@@ -76,6 +77,7 @@ struct Parts {
   Backups backups{course, *this};
   Continuation continuation{course, *this};
   Archives archives{course, *this};
+  ArchiveAudit archive_audit{course, *this};
   Verifications verifications{course, *this};
   RecoveryPoints recovery_points{course, *this};
 

@@ -19,7 +19,8 @@ Processes::Processes(Course& course, Parts& world) : Part(course, world) {
   for (const Item& item : plan_.items) {
     if (item.kind != ItemKind::Upgrade) continue;
     const std::uint32_t process = plan_.process_of(item.subject % plan_.nodes);
-    for (const auto& node : world_.nodes.of_process(process)) node->level = levels::first;
+    for (const auto& node : world_.nodes.of_process(process))
+      node->level = static_cast<std::uint32_t>(plan_.knobs.old_level);
   }
 }
 

@@ -38,8 +38,6 @@ void RareBranches::mark(std::string_view name) {
 // A site is active in a quarter of the runs, and then fires once in 2 to 1,000 times; what brings itself about again,
 // by several frames each time, once in 16 at most.
 bool RareBranches::maybe(std::string_view name) {
-  if (plan_.knobs.uncached_ppm != 0 && name == "row_not_cached")
-    return !healed() && chance_ppm(noise(Concern::Maybe, 0, ++rows_predicted_), plan_.knobs.uncached_ppm);
   if (plan_.knobs.maybe_ppm == 0 || healed()) return false;
   const std::uint64_t site = points::id_of(name);
   // States in several parts are so few that one in 16 would be none.
@@ -53,6 +51,7 @@ bool RareBranches::maybe(std::string_view name) {
   const std::uint64_t least = name == "tells_lost" || name == "stream_lost" ? 16 : 2;
   const std::uint64_t one_in = std::max(least, log_uniform(noise(Concern::Maybe, site, 1), 2, 1'000));
   const bool happens = below(noise(Concern::Maybe, site, 1 + ++it->second), one_in) == 0;
+  if (happens && (name == "shard_full" || name == "reads_full")) see(ServerFaultBegan{stepping_, 0});
   if (happens && name == "tells_lost") see(TellsLost{stepping_});
   return happens;
 }

@@ -31,7 +31,6 @@ class RareBranches : public Part, private points::Listener {
   bool maybe(std::string_view name) override;
 
   std::uint32_t stepping_ = 0;
-  std::uint64_t rows_predicted_ = 0;
   std::map<std::string, std::vector<std::size_t>, std::less<>> aimed_;
   std::map<std::string, std::uint64_t, std::less<>> marks_;
   std::map<std::string, std::uint64_t, std::less<>> maybes_;

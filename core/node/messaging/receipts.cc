@@ -51,7 +51,7 @@ std::map<UserId, std::vector<Seq>> passed_senders(const fanout::GroupReceipts::D
 // Returns what Receipts::tell_due() would read from the store, if all of it is in memory. That is usual, because the
 // watermarks have just been applied. Reading the store would force the shard's changed rows out, and wake a thread.
 std::optional<ReadDone> cached_receipt_rows(const Shard& shard, const ConversationId& group, Seq above, Seq to) {
-  if (to.value() - above.value() > cached_events_max || CHASQUI_MAYBE("row_not_cached")) return std::nullopt;
+  if (to.value() - above.value() > cached_events_max) return std::nullopt;
   ReadDone done;
   done.results.resize(3);
   std::size_t bytes = 0;

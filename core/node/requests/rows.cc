@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "core/base/keys.h"
-#include "core/base/points.h"
 #include "core/node/requests/requests.h"
 
 namespace chasqui::requests {
@@ -46,7 +45,7 @@ void get_rows(Service& node, Now now, Shard& shard, const Asker& asker, const pe
     std::optional<CachedRow> cached = key == keys::numbers(shard.id)
                                           ? CachedRow{shard.machine.numbers().SerializeAsString()}
                                           : shard.machine.peek(key);
-    if (!cached || CHASQUI_MAYBE("row_not_cached")) {
+    if (!cached) {
       std::vector<RangeRead> all;
       for (const std::string& each : query.keys()) all.push_back(RangeRead::row(each));
       return node.read_for(now, asker, std::move(all), respond_with_rows(node, asker), out);

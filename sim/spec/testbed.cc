@@ -1,0 +1,306 @@
+#include "sim/spec/testbed.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/keys.h"
+#include "sim/spec/accounts.h"
+#include "sim/spec/external_services.h"
+#include "sim/spec/sending.h"
+
+namespace chasqui::sim::spec {
+namespace {
+
+constexpr Address client_address{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xFF, 0xFF, 192, 0, 2, 7};
+constexpr std::size_t sessions_max = 6;
+
+// The rules know no rate limit, and need every job to finish within a step.
+Limits limits_of_scenario(Dice& dice) {
+  Limits limits = Limits::bench();
+  limits.deadline_ms_max = 2'000;
+  limits.idle_timeout_ms = day_ms;
+  limits.clock_jump_ms_max = day_ms;  // These nodes do not save their clocks at a restart.
+  limits.heartbeat_ms = 300;
+  limits.election_timeout_ms = 1'500;
+  if (dice.chance(500'000)) limits.page_events_max = 8;
+  if (dice.chance(300'000)) limits.feed_kept_event_bytes_max = 0;
+  return limits;
+}
+
+// Returns an empty string if the message has no such field.
+std::string string_field(const Message& message, const char* name) {
+  const Field* field = message.GetDescriptor()->FindFieldByName(name);
+  return field == nullptr ? "" : message.GetReflection()->GetString(message, field);
+}
+
+class ParsedBody : public ApiBody {
+ public:
+  explicit ParsedBody(const Message& request) : request_(request.New()) { request_->CopyFrom(request); }
+
+  absl::StatusOr<std::shared_ptr<const Message>> parse() override { return std::shared_ptr<const Message>(request_); }
+  [[nodiscard]] bool has_common_password(std::string_view /*handle*/) const override {
+    return new_password() == common_password;
+  }
+
+  // A credential equals its password.
+  [[nodiscard]] PasswordHashed hash(const PasswordWork& work) const {
+    const bool is_wrong =
+        work.kind == PasswordWork::Kind::Verify && work.credential != string_field(*request_, "password");
+    return {work.call, is_wrong ? PasswordHashed::Result::Wrong : PasswordHashed::Result::Done, new_password()};
+  }
+
+ private:
+  [[nodiscard]] std::string new_password() const {
+    return string_field(*request_, string_field(*request_, "new_password").empty() ? "password" : "new_password");
+  }
+
+  std::shared_ptr<Message> request_;
+};
+
+testing::Login credentials_of(const Login& login) {
+  return {login.user, DeviceId(login.id), login.secret, ""};
+}
+
+}  // namespace
+
+Testbed::Testbed(State& state, Dice& dice, std::size_t nodes)
+    : state_(state), dice_(dice), cluster_(nodes, {3}, limits_of_scenario(dice)) {
+  cluster_.client_address = client_address;
+  cluster_.link_time = Duration{20'000};
+  cluster_.on_external_work = [this](const std::string& bytes) {
+    api::ExternalRequest request;
+    require(request.ParsePartialFromString(bytes), "an external request does not parse");
+    return serve_external(state_, request, seen_).SerializePartialAsString();
+  };
+  state_.sender_in_log = [this](const ConversationId& id, Seq seq) {
+    const ShardId shard = shard_of(id, cluster_.shards());
+    cluster_.run_for(milliseconds(20));
+    cluster_.node(cluster_.leader_of(shard)).write_rows();
+    const auto& rows = cluster_.store(cluster_.leader_of(shard)).rows();
+    client::Event event;
+    if (const auto row = rows.find(keys::event(shard, id, seq)); row != rows.end()) event.ParseFromString(row->second);
+    return UserId(event.sender());
+  };
+  cluster_.run_for(seconds(8));  // until the feature level has risen
+  state_.now_ms = cluster_.now().wall.ms / 1'000 * 1'000;
+  restart(true);
+}
+
+template <class Condition>
+void Testbed::await(const Condition& is_done) {
+  for (std::int64_t wait_ns = 0; !is_done(); wait_ns = std::min<std::int64_t>(2 * wait_ns + 50'000, 10'000'000)) {
+    require(cluster_.now().wall.ms < state_.now_ms + 3'000, "there is no response");
+    cluster_.run_for(Duration{wait_ns});
+  }
+}
+
+Response Testbed::call(const Request& request, const Message& body) {
+  const api::Route& route = *request.operation->route;
+  const auto parsed = std::make_shared<ParsedBody>(body);
+  cluster_.on_password_work = [parsed](const PasswordWork& work) { return parsed->hash(work); };
+  ApiCall input{{},
+                client_address,
+                static_cast<std::uint8_t>(route.operation),
+                nullptr,
+                std::nullopt,
+                request.is_operator,
+                request.idempotency_key,
+                base_url};
+  if (request.login != nullptr) input.token = testing::proof_of(credentials_of(*request.login));
+  const auto send_part = [&, node = dice_.roll(1, cluster_.count())](ApiCall::Part part) {
+    input.call = CallId(++last_id_);
+    input.part = part;
+    if (part != ApiCall::Part::Headers) input.body = parsed;
+    cluster_.input(node, input);
+    await([&] { return cluster_.api_answers.contains(input.call); });
+    return cluster_.api_answers.extract(input.call).mapped();
+  };
+  ApiAnswer answer =
+      send_part(route.needs_token() && dice_.chance(50'000) ? ApiCall::Part::Headers : ApiCall::Part::Whole);
+  if (input.part == ApiCall::Part::Headers && answer.code == 0) answer = send_part(ApiCall::Part::Body);
+
+  Response response{{}, std::shared_ptr<Message>(route.response->New())};
+  if (answer.code == 0) response.body->CopyFrom(*answer.response);
+  response.error.set_code(static_cast<client::Code>(answer.code));
+  response.error.set_message(answer.message);
+  response.error.mutable_details()->ParseFromString(answer.details);
+  return response;
+}
+
+// A poll always has a cursor, so it ends with its first empty page.
+void Testbed::fetch_other_pages(const Request& request, Response& response) {
+  const Field* items = response.body->GetDescriptor()->FindFieldByName("items");
+  const Field* next_cursor = response.body->GetDescriptor()->FindFieldByName("next_cursor");
+  if (items == nullptr || next_cursor == nullptr || request.body->GetDescriptor()->FindFieldByName("cursor") == nullptr)
+    return;
+  const std::unique_ptr<Message> body(request.body->New());
+  body->CopyFrom(*request.body);
+  const std::uint32_t limit = body->GetReflection()->GetUInt32(*body, body->GetDescriptor()->FindFieldByName("limit"));
+  const bool is_paged = string_field(*body, "user").empty() || request.operation->name != "list_grants";
+  Response page = response;
+  for (int pages = 0;; ++pages) {
+    const int size = page.body->GetReflection()->FieldSize(*page.body, items);
+    require(std::cmp_less_equal(size, limit) || request.operation->name == "list_grants", "a page exceeds its limit");
+    const std::string cursor = string_field(*page.body, "next_cursor");
+    if (cursor.empty() || (next_cursor->is_required() && size == 0)) break;
+    body->GetReflection()->SetString(body.get(), body->GetDescriptor()->FindFieldByName("cursor"), cursor);
+    page = call(request, *body);
+    require(page.error.code() == client::OK && pages < 2'000, "a later page fails, or the list does not end");
+    response.body->MergeFrom(*page.body);
+  }
+  response.body->GetReflection()->ClearField(response.body.get(), next_cursor);
+  if (!is_paged || !dice_.chance(100'000)) return;
+  body->GetReflection()->SetString(body.get(), body->GetDescriptor()->FindFieldByName("cursor"), "!");
+  require(call(request, *body).error.code() == client::INVALID_ARGUMENT, "a malformed cursor is not refused");
+}
+
+// Returns whether all uploads were accepted.
+bool Testbed::upload_attachments(const Request& request) {
+  bool is_stored = true;
+  for (const api::Attachment& file : static_cast<const api::SendRequest&>(*request.body).attachments()) {
+    if (!is_uploaded(file.hash()) || request.login == nullptr || request.first_response) continue;
+    const std::size_t node = dice_.roll(1, cluster_.count());
+    const testing::Login sender = credentials_of(*request.login);
+    is_stored &= cluster_.call(node, sender, UploadCall{request.conversation, upload_bytes}).code == 0;
+    cluster_.give_blob(node, file.hash());
+    is_stored &= cluster_.call(node, sender, KeepCall{request.conversation, file.hash(), upload_bytes}).code == 0;
+    require(cluster_.now().wall.ms < state_.now_ms + 1'000, "an upload gets no response");
+  }
+  return is_stored;
+}
+
+FileAnswer Testbed::download(const Login& login, const DownloadCall& file) {
+  return cluster_.call(dice_.roll(1, cluster_.count()), credentials_of(login), file);
+}
+
+Response Testbed::exchange(const testing::Client& client, client::ClientFrame frame) {
+  const std::vector<client::ServerFrame>& received = cluster_.received(client);
+  std::size_t next = received.size();
+  frame.set_request_id(++last_id_);
+  cluster_.send_frame(client, std::move(frame));
+  await([&] {
+    while (next < received.size() && received[next].request_id() != last_id_) ++next;
+    return next < received.size();
+  });
+  auto answer = std::make_shared<client::ServerFrame>(received[next]);
+  answer->clear_request_id();
+  return {answer->error(), answer};
+}
+
+Response Testbed::connect(Login& login) {
+  if (sessions_.size() == sessions_max)
+    disconnect(std::next(sessions_.begin(), static_cast<std::ptrdiff_t>(dice_.roll(0, sessions_max - 1)))->first);
+  const testing::Client client = cluster_.open(dice_.roll(1, cluster_.count()));
+  Response response = exchange(client, testing::hello_of(credentials_of(login), Version(), last_id_));
+  login.is_connected = response.error.code() == client::OK;
+  if (login.is_connected) sessions_[{login.user, login.id}] = {client};
+  cluster_.run_for(milliseconds(1));
+  return response;
+}
+
+void Testbed::disconnect(LoginId id) {
+  const testing::Client client = sessions_.extract(id).mapped().client;
+  state_.accounts.at(id.first).logins.at(id.second).is_connected = false;
+  if (!cluster_.closed(client)) cluster_.input(client.node, SessionClosed{client.session});
+}
+
+// See frames::watch().
+void Testbed::type_while_watched(const Login& watcher) {
+  std::set<UserId> writers;
+  client::ClientFrame frame;
+  for (const auto& [id, session] : sessions_) {
+    if (!writers.insert(id.first).second) continue;
+    frame.Clear();
+    for (const auto& [conversation, chat] : state_.accounts.at(watcher.user).chats) {
+      frame.mutable_typing()->set_conversation(conversation.str());
+      frame.mutable_typing()->set_is_over(!frame.typing().is_over());
+      cluster_.send_frame(session.client, frame);
+    }
+  }
+  cluster_.run_for(milliseconds(700));
+  frame.mutable_watch();
+  exchange(sessions_.at({watcher.user, watcher.id}).client, frame);
+}
+
+Response Testbed::send(const Request& request) {
+  if (request.operation->route != nullptr) {
+    const bool has_uploads = request.operation->name != "send_message" || upload_attachments(request);
+    Response response = call(request, *request.body);
+    require(has_uploads || response.error.code() != client::OK, "the upload for a valid message is refused");
+    if (response.error.code() == client::OK) fetch_other_pages(request, response);
+    return response;
+  }
+  Login& login = *request.login;
+  if (!login.is_connected) {
+    if (Response refused = connect(login); !login.is_connected) return refused;
+  }
+  const auto& frame = static_cast<const client::ClientFrame&>(*request.body);
+  Response response = exchange(sessions_.at({login.user, login.id}).client, frame);
+  if (frame.has_watch()) type_while_watched(login);
+  return response;
+}
+
+// I17 and I32 check the frames that are omitted here, through the client core that merges them.
+void Testbed::collect_frames(Session& session, client::ServerMessage& out) {
+  const std::vector<client::ServerFrame>& received = cluster_.received(session.client);
+  for (; session.frames_read < received.size(); ++session.frames_read) {
+    const client::ServerFrame& frame = received[session.frames_read];
+    if (frame.request_id() != 0 || frame.has_head() || frame.has_receipt() || frame.has_group_receipts() ||
+        frame.has_presences())
+      continue;
+    client::ServerFrame& kept = *out.add_frames() = frame;
+    if (!frame.has_partial_text()) continue;
+    client::PartialText& partial = *kept.mutable_partial_text();
+    partial.set_text(session.partial_texts[partial.extends()] + partial.text());
+    partial.clear_extends();
+    session.partial_texts[partial.digest()] = partial.text();
+  }
+}
+
+Deliveries Testbed::finish_step() {
+  while (state_.now_ms <= cluster_.now().wall.ms) state_.now_ms += step_ms;
+  cluster_.run_for(milliseconds(state_.now_ms - cluster_.now().wall.ms));
+  for (auto next = sessions_.begin(); next != sessions_.end();) {
+    auto& [id, session] = *next++;
+    const Login& login = state_.accounts.at(id.first).logins.at(id.second);
+    if (is_usable(state_, login) && !login.is_link && !lacks_totp(state_, login, false)) {
+      require(!cluster_.closed(session.client), "the session of a valid login is closed");
+      collect_frames(session, seen_.frames[id]);
+      continue;
+    }
+    require(cluster_.closed(session.client) || (!login.is_out && !has_expired(state_, login)),
+            "a session outlives its login");
+    disconnect(id);
+  }
+  return std::exchange(seen_, {});
+}
+
+void Testbed::restart(bool all_nodes) {
+  const std::size_t first = all_nodes ? 1 : dice_.roll(1, cluster_.count());
+  const std::size_t last = all_nodes ? cluster_.count() : first;
+  for (auto next = sessions_.begin(); next != sessions_.end();) {
+    if (const auto& [id, session] = *next++; all_nodes || session.client.node == first) disconnect(id);
+  }
+  cluster_.set_account_policy(state_.policy);
+  for (std::size_t node = first; node <= last; ++node) {
+    if (dice_.chance(800'000)) cluster_.flush(node);
+    cluster_.kill(node);
+  }
+  for (std::size_t node = first; node <= last; ++node) {
+    cluster_.restart(node);
+    cluster_.store(node).evict_all();
+  }
+  state_.restarted_ms = state_.now_ms;
+  cluster_.run_for(seconds(cluster_.count() == 1 ? 1 : 30));  // Leaders return to their preferred nodes.
+}
+
+void Testbed::add_cell() {
+  if (cluster_.count() == 1 || cells_ == 2) return;
+  peer::MapWish wish;
+  wish.mutable_add_cell()->set_number(++cells_);
+  wish.mutable_add_cell()->set_shards(1);
+  require(cluster_.wish(1, wish).code == 0, "a cell cannot be added");
+  cluster_.run_for(seconds(15));
+}
+
+}  // namespace chasqui::sim::spec
