@@ -24,7 +24,7 @@ void Calls::act(Device& device, const Item& item) {
     return chance_ppm(bits, 300'000) ? command(device, *call, CallCommand::HANG_UP) : send_signal(device, *call);
   const auto& contacts = plan_.contacts[device.person];
   const std::uint32_t anybody = plan_.owners[item.object % plan_.owners.size()];
-  const bool calls_stranger = anybody != device.person && chance_ppm(bits, 200'000);
+  const bool calls_stranger = plan_.clusters() == 1 && anybody != device.person && chance_ppm(bits, 200'000);
   const std::uint32_t contact = calls_stranger ? anybody : contacts[item.object % contacts.size()];
   const bool is_ringing = call != nullptr;
   if (!is_ringing) start(device, world_.people[contact]);
