@@ -130,7 +130,7 @@ void Holdings::make_anew(Now now, ShardId id, Outputs& out) {
   CHASQUI_MARK("replica_comes_here");
   shard.replica = replica_of(id, {}, RaftIndex());
   shard.has_stopped = shard.is_damaged = false;
-  shard.flushed = shard.trimmed = RaftIndex();
+  shard.flushed = shard.trimmed = shard.files_asked_at = RaftIndex();
   shard.appends_synced = 0;
   shards_.hold(id);
   out.push_back(Note{NoteKind::ReplicaMade, id, {}, 0, 0});
