@@ -171,8 +171,24 @@ TEST(Archiver, a_backup_whose_marker_is_damaged_later_is_replaced) {
   cluster.start(1);
   cluster.rounds(3);
   cluster.destination.objects.at("catalog/1.complete").is_damaged = true;
+  expect_current(cluster);
+  cluster.destination.objects.at("catalog/1.verified").is_damaged = true;
+  ASSERT_FALSE(cluster.point().time_ms);
   cluster.rounds(8);
   expect_current(cluster);
+}
+
+TEST(Archiver, an_idle_node_notices_an_older_copy_in_which_a_backup_was_made_again) {
+  TestCluster cluster(2, 1);
+  cluster.settings.snapshot_interval = seconds(150);
+  cluster.start(1);
+  cluster.rounds(8, false);
+  const testing::MemoryDestination copy = cluster.destination;
+  cluster.rounds(5, false);
+  ASSERT_EQ(cluster.inventory().backups.size(), 2U);
+  cluster.destination = copy;
+  cluster.rounds(2, false);
+  EXPECT_EQ(cluster.report(2).newest_backup_ms, cluster.inventory().backups.back().started_ms);
 }
 
 TEST(Archiver, a_lost_attachment_makes_a_verification_due_and_a_new_one_does_not) {

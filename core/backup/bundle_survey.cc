@@ -66,7 +66,10 @@ Job BundleSurvey::read_heads(Lane& lane, const std::vector<std::string>& catalog
     Stream& stream = streams_.at(names[i]);
     std::optional<format::StreamHead> head(std::in_place);
     if (!got.contents[i].ok() || !head->ParseFromString(*got.contents[i]) || !is_valid(*head)) head.reset();
-    if (head && stream.head && head->next_bundle() < stream.head->next_bundle()) has_regressed_ = true;
+    // The head of an idle stream changes only its time. A clock that is set back just costs one full survey.
+    if (head && stream.head &&
+        (head->next_bundle() < stream.head->next_bundle() || head->time_ms() < stream.head->time_ms()))
+      has_regressed_ = true;
     // An open page is final once its stream is superseded, so it must not be older than this head.
     std::erase_if(stream.pages, [](const auto& page) { return !page.second.is_closed; });
     stream.head = std::move(head);
@@ -137,7 +140,8 @@ Job BundleSurvey::walk_pages(Walk& walk) {
     const Summary& summary = stream.pages.at(page);
     is_needed = is_needed || summary.is_needed(walk.scope);
     for (const std::uint64_t bundle : summary.unreadable) faults_.push_back({walk.name.bundle_path(bundle), false});
-    if (!summary.before && summary.is_closed) {
+    // A page without any bundle may have been pruned. If its entries are needed, they show as a hole.
+    if (!summary.before && summary.is_closed && !summary.presence.empty()) {
       const std::string path = walk.name.index_path(page);
       faults_.push_back({path, !walk.listings.contains(walk.name.folder_path(page / pages_per_folder), path)});
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/backup/recovery_point.h"
 
 namespace chasqui::backup {
 namespace {
@@ -11,20 +12,23 @@ bool has_stored_rows(const ShardSnapshot& snapshot) {
   return !snapshot.fault && !snapshot.is_empty;
 }
 
-std::optional<Fault> missing_part(const HistoryAccess& access, const std::vector<std::string>& names,
-                                  const FileRef& file) {
+// `damaged` has the objects that a verification has found damaged. Older backups share them.
+std::optional<Fault> faulty_part(const HistoryAccess& access, const std::vector<std::string>& names,
+                                 const std::set<std::string>& damaged, const FileRef& file) {
   const std::string name = access.file_name(file);
   if (std::ranges::binary_search(names, name + ".lost")) return std::nullopt;
   for (std::uint64_t number = 0; number < parts_of(file); ++number) {
     const std::string part = absl::StrCat(name, ".", number);
     if (!std::ranges::binary_search(names, part)) return Fault{files_folder(file.shard) + part, true};
+    if (!damaged.empty() && damaged.contains(files_folder(file.shard) + part))
+      return Fault{files_folder(file.shard) + part, false};
   }
   return std::nullopt;
 }
 
 // Consumes the listing of the shard's files, and then one reading for each snapshot with stored rows.
-void mark_missing_files(const HistoryAccess& access, std::vector<Reading>::const_iterator& next,
-                        ShardInventory& shard) {
+void mark_faulty_files(const HistoryAccess& access, const std::set<std::string>& damaged,
+                       std::vector<Reading>::const_iterator& next, ShardInventory& shard) {
   const std::vector<std::string>& names = next++->names;
   shard.file_objects = names.size();
   std::uint64_t floor = UINT64_MAX;  // the files of earlier entries may have been pruned
@@ -34,12 +38,19 @@ void mark_missing_files(const HistoryAccess& access, std::vector<Reading>::const
     const Reading& reading = *next++;
     snapshot.fault = reading.fault;
     for (const FileRef& file : reading.files) {
-      if (!snapshot.fault) snapshot.fault = missing_part(access, names, file);
+      if (!snapshot.fault) snapshot.fault = faulty_part(access, names, damaged, file);
     }
   }
   for (Extent& extent : shard.extents) {
+    // A segment of the first layout does not list its files, but a file's name begins with the index of its entry.
+    for (const ShardSnapshot& snapshot : shard.snapshots) {
+      if (extent.fault || extent.is_gap || !snapshot.fault || !snapshot.fault->path.starts_with(all_files_folder))
+        continue;
+      const std::uint64_t index = leading_number(snapshot.fault->path.substr(snapshot.fault->path.rfind('/') + 1));
+      if (index > floor && extent.first <= index && index <= extent.last) extent.fault = snapshot.fault;
+    }
     for (const FileRef& file : extent.files) {
-      if (!extent.fault && file.stored_index > floor) extent.fault = missing_part(access, names, file);
+      if (!extent.fault && file.stored_index > floor) extent.fault = faulty_part(access, names, damaged, file);
     }
   }
 }
@@ -53,6 +64,12 @@ Job survey_with_files(Lane& lane, const HistoryAccess& access, const Survey::Opt
   const std::set<ShardId> written_shards;
   CHASQUI_AWAIT_JOB(survey.update(lane, access.layout, written_shards));
   inventory = survey.inventory();
+  // A newer backup would have replaced the file, so only the findings about the newest one count.
+  const Backup* newest = options.ignores_recorded_damage ? nullptr : inventory.newest_complete();
+  std::set<std::string> damaged;
+  for (const format::Damage::Item& item : inventory.damage.items()) {
+    if (newest != nullptr && item.backup() == newest->id && !item.is_missing()) damaged.insert(item.path());
+  }
   const std::vector<ShardId> shards = inventory.shard_ids();
   for (std::size_t first = 0; first < shards.size(); first += access.batch_size) {
     const std::size_t end = std::min(first + access.batch_size, shards.size());
@@ -67,7 +84,8 @@ Job survey_with_files(Lane& lane, const HistoryAccess& access, const Survey::Opt
     CHASQUI_AWAIT(read, lane.perform(batch));
     CHASQUI_ASSERT(read.readings.size() == count, "each read has a result");
     auto next = read.readings.cbegin();
-    for (std::size_t i = first; i < end; ++i) mark_missing_files(access, next, inventory.shards[shards[i].value()]);
+    for (std::size_t i = first; i < end; ++i)
+      mark_faulty_files(access, damaged, next, inventory.shards[shards[i].value()]);
   }
   co_return absl::OkStatus();
 }
@@ -75,11 +93,8 @@ Job survey_with_files(Lane& lane, const HistoryAccess& access, const Survey::Opt
 Job survey_restorable(Lane& lane, const HistoryAccess& access, Inventory& inventory) {
   Survey::Options options{.is_exhaustive = true};
   CHASQUI_AWAIT_JOB(survey_with_files(lane, access, options, inventory));
-  const auto lacks_snapshot = [](const ShardInventory& shard) {
-    return !shard.is_unused && shard.newest_intact_snapshot() == nullptr;
-  };
-  if (inventory.backups.size() < 2 || std::ranges::none_of(inventory.shards, lacks_snapshot))
-    co_return absl::OkStatus();
+  // The time only breaks ties, which does not change whether there is a point.
+  if (inventory.backups.size() < 2 || recovery_point(inventory, {}).time_ms) co_return absl::OkStatus();
   options.oldest_backup = 1;
   CHASQUI_AWAIT_JOB(survey_with_files(lane, access, options, inventory));
   co_return absl::OkStatus();

@@ -1,4 +1,4 @@
-// Extends an exhaustive Survey to the attachments: a missing one is a fault of each snapshot and extent that needs it.
+// Extends an exhaustive Survey to the attachments: a faulty one is a fault of each snapshot and extent that needs it.
 #pragma once
 
 #include "core/backup/survey.h"

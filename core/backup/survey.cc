@@ -88,6 +88,23 @@ Job Survey::read_catalog(Lane& lane) {
   co_return absl::OkStatus();
 }
 
+bool Survey::is_listed(const std::string& path) const {
+  return std::ranges::binary_search(catalog_, path.substr(path.find('/') + 1));
+}
+
+Job Survey::cache_markers(Lane& lane, std::vector<std::string>& paths) {
+  std::erase_if(paths, [this](const std::string& path) { return markers_.contains(path); });
+  if (paths.empty()) co_return absl::OkStatus();
+  CHASQUI_AWAIT(got, lane.get(paths));
+  for (std::size_t i = 0; i < paths.size(); ++i) {
+    format::Marker marker;
+    const bool is_valid = got.contents[i].ok() && marker.ParseFromString(*got.contents[i]) && Backup().read(marker);
+    if (is_valid && is_listed(paths[i])) markers_[paths[i]] = marker;
+  }
+  co_return absl::OkStatus();
+}
+
+// The marker `verified` is a copy of `complete`, and replaces it if that is missing or damaged.
 Job Survey::read_markers(Lane& lane) {
   std::map<std::uint64_t, Backup> found;
   for (const std::string& name : catalog_) {
@@ -96,35 +113,31 @@ Job Survey::read_markers(Lane& lane) {
     backup.is_verified = backup.is_verified || name.ends_with(".verified");
     backup.is_complete = backup.is_complete || backup.is_verified || name.ends_with(".complete");
   }
-  const auto is_listed = [this](const std::string& path) {
-    return std::ranges::binary_search(catalog_, path.substr(path.find('/') + 1));
-  };
   const auto path_of = [&](std::uint64_t id, const Backup& backup) {
-    if (backup.is_verified && !is_listed(marker_path(id, "complete"))) return marker_path(id, "verified");  // a copy
+    if (backup.is_verified && !is_listed(marker_path(id, "complete"))) return marker_path(id, "verified");
     return marker_path(id, backup.is_complete ? "complete" : "started");
   };
   std::vector<std::string> paths;
   for (const auto& [id, backup] : found) {
     if (!backup.is_complete) markers_.erase(path_of(id, backup));  // two nodes can start the same backup
-    if (!markers_.contains(path_of(id, backup))) paths.push_back(path_of(id, backup));
+    paths.push_back(path_of(id, backup));
   }
-  if (!paths.empty()) {
-    CHASQUI_AWAIT(got, lane.get(paths));
-    for (std::size_t i = 0; i < paths.size(); ++i) {
-      format::Marker marker;
-      const bool is_valid = got.contents[i].ok() && marker.ParseFromString(*got.contents[i]) && Backup().read(marker);
-      if (is_valid && is_listed(paths[i])) markers_[paths[i]] = marker;
-    }
+  CHASQUI_AWAIT_JOB(cache_markers(lane, paths));
+  paths.clear();
+  for (const auto& [id, backup] : found) {
+    if (backup.is_verified && !markers_.contains(path_of(id, backup))) paths.push_back(marker_path(id, "verified"));
   }
+  CHASQUI_AWAIT_JOB(cache_markers(lane, paths));
   backups_.clear();
   faults_.clear();
   for (auto& [id, backup] : found) {
     const std::string path = path_of(id, backup);
-    const auto marker = markers_.find(path);
-    if (marker == markers_.end() || !backup.read(marker->second)) {
+    auto marker = markers_.find(path);
+    if (marker == markers_.end()) {
       faults_.push_back({path, !is_listed(path)});
-      continue;
+      marker = markers_.find(marker_path(id, "verified"));
     }
+    if (marker == markers_.end() || !backup.read(marker->second)) continue;
     backup.id = id;
     backups_.push_back(backup);
   }

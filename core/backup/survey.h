@@ -52,6 +52,8 @@ class Survey {
   using Manifests = std::map<ShardId, std::optional<format::ShardManifest>>;  // nullopt: unreadable
 
   Job read_catalog(Lane& lane);
+  [[nodiscard]] bool is_listed(const std::string& path) const;
+  Job cache_markers(Lane& lane, std::vector<std::string>& paths);
   Job read_markers(Lane& lane);
   void collect_cells();
   Job read_snapshots(Lane& lane, Backup backup);

@@ -168,9 +168,11 @@ void Verifier::summarize(ShardId id) {
     found_.fatal.push_back(*fault);
     add_item(found_.record, id, *fault).set_backup(options_.backup);
   }
+  // Without the manifest, a missing part of the archive may well have been pruned.
+  const bool is_floor_known = !snapshot(id).fault || floor(id) != 0;
   for (const std::vector<Extent>* extents : {&shard.extents, &shard.early_extents}) {
     for (const Extent& extent : *extents) {
-      if (!extent.fault || extent.last <= floor(id)) continue;
+      if (!extent.fault || extent.last <= floor(id) || (extent.fault->is_missing && !is_floor_known)) continue;
       // A survey sees by itself that a bundle is missing, and that it is back.
       const bool is_seen_by_surveys = extent.fault->is_missing && extent.fault->path == extent.path;
       if (!is_seen_by_surveys) add_item(found_.record, id, *extent.fault).set_archive_path(extent.path);
@@ -179,6 +181,7 @@ void Verifier::summarize(ShardId id) {
       if (!has_copy && extent.is_early) found_.other.push_back(*extent.fault);
     }
   }
+  if (!is_floor_known) return;
   for (const IndexRange& hole : shard.missing_in(floor(id), shard.archive_end())) {
     const std::optional<Fault> cause = shard.cause_of(id, hole);
     if (cause) found_.fatal.push_back(*cause);

@@ -60,12 +60,13 @@ absl::StatusOr<Backup> newest_backup(const Repository& history) {
   for (const std::string& name : names) backup.id = std::max(backup.id, leading_number(name));
   if (backup.id == 0) return backup;
   backup.is_verified = std::ranges::binary_search(names, absl::StrCat(backup.id, ".verified"));
-  const bool has_complete_marker = std::ranges::binary_search(names, absl::StrCat(backup.id, ".complete"));
-  backup.is_complete = backup.is_verified || has_complete_marker;
-  const char* step = backup.is_verified ? "verified" : "started";
-  const std::string path = marker_path(backup.id, has_complete_marker ? "complete" : step);
-  CHASQUI_ASSIGN(marker, history.read<format::Marker>(path));
-  if (!backup.read(marker)) return history.damaged(path, "is altered");
+  backup.is_complete = backup.is_verified || std::ranges::binary_search(names, absl::StrCat(backup.id, ".complete"));
+  const std::string path = marker_path(backup.id, backup.is_complete ? "complete" : "started");
+  absl::StatusOr<format::Marker> marker = history.read<format::Marker>(path);
+  if (!marker.ok() && backup.is_verified)
+    marker = history.read<format::Marker>(marker_path(backup.id, "verified"));  // a copy
+  CHASQUI_TRY(marker.status());
+  if (!backup.read(*marker)) return history.damaged(path, "is altered");
   return backup;
 }
 

@@ -106,6 +106,8 @@ def damaged_marker(site):
     site.wait_until_healthy()
     time.sleep(2)  # the node has listed the files once
     flip_bit(objects("*/catalog/1.complete")[0], 12)
+    assert site.states(), "the second marker is a copy"
+    flip_bit(objects("*/catalog/1.verified")[0], 12)
     assert not site.states()
     objects("*/files/*/*")[0].unlink()  # this makes a verification due
     site.wait_until_healthy()
