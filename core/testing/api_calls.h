@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "absl/strings/escaping.h"
 #include "core/api/routes.h"
 #include "core/testing/nodes.h"
 #include "google/protobuf/text_format.h"
@@ -35,6 +36,11 @@ template <class Response>
 Response body(const ApiAnswer& answer) {
   EXPECT_EQ(answer.code, 0U) << answer.message;
   return answer.response ? dynamic_cast<const Response&>(*answer.response) : Response();
+}
+
+inline Login login_with(std::uint64_t user, const std::string& token) {
+  constexpr DeviceId first{1};
+  return {UserId(user), first, absl::HexStringToBytes(token.substr(token.rfind('.') + 1)), ""};
 }
 
 }  // namespace chasqui::testing::api_test

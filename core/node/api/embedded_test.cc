@@ -9,11 +9,6 @@
 namespace chasqui::testing::api_test::embedded_test {
 namespace {
 
-Login login_with(std::uint64_t user, const std::string& token) {
-  constexpr DeviceId first{1};
-  return {UserId(user), first, absl::HexStringToBytes(token.substr(token.rfind('.') + 1)), ""};
-}
-
 TEST(Embedded, the_scope_waits_until_every_node_would_end_it_with_its_issuer) {
   Nodes world(3, {2}, Limits{}, {levels::newest, levels::newest, levels::grants});
   world.run_for(seconds(5));

@@ -71,14 +71,11 @@ TEST_F(PushDelivery, a_new_leader_repeats_a_push_that_was_in_flight) {
 }
 
 TEST_F(PushDelivery, a_guest_gets_none_after_the_token_of_its_application_is_revoked) {
-  const auto login_of = [](std::uint64_t user, const std::string& token) {
-    return Login{UserId(user), DeviceId(1), absl::HexStringToBytes(token.substr(token.rfind('.') + 1)), ""};
-  };
   const auto bot = body<api::Account>(call(world, nullptr, create_bot, "handle: 'shop'"));
   const auto token = body<api::Token>(call(world, nullptr, create_token, "user: 'shop' scopes: 'embed'"));
-  const Login shop = login_of(bot.id(), token.token());
+  const Login shop = login_with(bot.id(), token.token());
   const auto issued = body<api::EmbeddedLogin>(call(world, &shop, log_in_embedded, "external_id: 'a-1'"));
-  ask(login_of(issued.user(), issued.token()), set_push,
+  ask(login_with(issued.user(), issued.token()), set_push,
       "endpoint: 'https://push.example/2' keys { p256dh: 'p' auth: 'a' }");
   const std::string message = absl::StrCat("to: '", issued.handle(), "' text: 'hello'");
   ask(ana, send_message, message);
