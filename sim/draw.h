@@ -7,6 +7,7 @@
 
 #include <bit>
 #include <cstdint>
+#include <iterator>
 
 #include "core/base/check.h"
 
@@ -150,5 +151,10 @@ class Dice {
   std::uint64_t entity_;
   std::uint64_t n_ = 0;
 };
+
+template <class Range>
+[[nodiscard]] auto& any_of(Dice& dice, Range& range) {
+  return *std::next(std::begin(range), static_cast<std::ptrdiff_t>(dice.roll(0, std::size(range) - 1)));
+}
 
 }  // namespace chasqui::sim

@@ -20,6 +20,7 @@ class MemoryDestination {
     std::string content;                // of a bundle: its table
     std::vector<std::string> segments;  // of a bundle; an extent's offset is the position here
     bool is_damaged = false;
+    std::uint64_t write_number = 0;
   };
 
   std::optional<backup::Layout> marker;
@@ -43,7 +44,7 @@ class MemoryDestination {
     if (path.starts_with("catalog/head-") && versions[path] >= head_versions_max)
       return absl::FailedPreconditionError("the object has too many versions");
     ++versions[path];
-    ++writes;
+    object.write_number = ++writes;
     objects[path] = std::move(object);
     return absl::OkStatus();
   }
@@ -119,14 +120,20 @@ class MemoryDestination {
     return result;
   }
 
+  // Runs a command's job to its end.
+  [[nodiscard]] absl::Status run(backup::Lane& lane, backup::Job job) {
+    lane.start({}, std::move(job));
+    while (std::optional<backup::Operation> operation = lane.take_operation()) lane.resume({}, *perform(*operation));
+    return lane.take_outcome();
+  }
+
   // What a command would find.
   [[nodiscard]] backup::Inventory survey(const backup::Survey::Options& options) {
     const std::uint64_t requests_before = requests;
     backup::Survey survey(options);
     backup::Lane lane;
-    lane.start({}, survey.update(lane, marker.value_or(backup::Layout::Segments)));
-    while (std::optional<backup::Operation> operation = lane.take_operation()) lane.resume({}, *perform(*operation));
-    CHASQUI_ASSERT(lane.take_outcome().ok(), "a survey fails only if the destination does");
+    const absl::Status outcome = run(lane, survey.update(lane, marker.value_or(backup::Layout::Segments)));
+    CHASQUI_ASSERT(outcome.ok(), "a survey fails only if the destination does");
     survey.check_invariants();
     requests = requests_before;
     return survey.inventory();
@@ -150,11 +157,12 @@ class MemoryDestination {
 
   // Stores a snapshot with one chunk.
   absl::Status put_snapshot(const backup::PutSnapshot& request, const state::Shard& numbers, const std::string& attempt,
-                            const backup::format::Chunk& rows) {
+                            const backup::format::Chunk& rows, std::uint64_t size_bytes = 0) {
     backup::format::ShardManifest manifest;
     *manifest.mutable_numbers() = numbers;
     manifest.set_attempt(attempt);
     manifest.set_chunks(1);
+    manifest.set_size_bytes(size_bytes);
     manifest.set_time_ms(request.time_ms);
     absl::Status status =
         put(backup::chunk_path(request.backup, request.shard, attempt, 0), {rows.SerializeAsString(), {}});
@@ -252,5 +260,24 @@ class MemoryDestination {
     return put(bundle.path, {bundle.table.SerializeAsString(), std::move(bundle.segments)});
   }
 };
+
+// Returns an empty string if the operation changes nothing that a restore reads.
+[[nodiscard]] inline std::string describe_write(const backup::Operation& operation) {
+  if (const auto* put = std::get_if<backup::PutObject>(&operation)) return "writes " + put->path;
+  if (const auto* put = std::get_if<backup::PutSnapshot>(&operation))
+    return absl::StrCat("writes a snapshot of shard=", put->shard.value(), " to backup ", put->backup);
+  if (const auto* prune = std::get_if<backup::PruneBackups>(&operation))
+    return absl::StrCat("prunes the backups below ", prune->oldest);
+  const auto* bundle = std::get_if<backup::PutBundle>(&operation);
+  if (bundle == nullptr) return {};
+  std::string text = "writes " + bundle->path;
+  for (const auto& extent : bundle->table.extents()) {
+    absl::StrAppend(&text, " [shard=", extent.shard(), extent.is_gap() ? " gap " : " entries ", extent.first(), "-",
+                    extent.last(), "]");
+  }
+  for (const auto& extent : bundle->table.early_extents())
+    absl::StrAppend(&text, " [shard=", extent.shard(), " early ", extent.first(), "-", extent.last(), "]");
+  return text;
+}
 
 }  // namespace chasqui::testing

@@ -133,6 +133,8 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
   X(Api, "api", "a user, bot or administrator makes requests to the HTTP API, drawn by `object`")                      \
   X(Scenario, "scenario",                                                                                              \
     "`size` generated requests, drawn by `object`, run on a server of their own; subject 1: a cluster")                \
+  X(BackupScenario, "backup_scenario",                                                                                 \
+    "archivers of their own run about `size` rounds under faults, drawn by `object`")                                  \
   X(Retention, "retention", "the operator sets the retention period to `size` seconds")                                \
   X(Grants, "grants", "an administrator or a device issues grants, which are then ended and used; drawn by `object`")  \
   X(Destination, "destination",                                                                                        \
@@ -155,6 +157,10 @@ enum class ItemKind : std::uint8_t {
 
 // A Split's sides repeat after so many processes.
 inline constexpr std::uint32_t split_bits = 63;
+
+[[nodiscard]] constexpr bool is_cut(ItemKind kind) {
+  return kind == ItemKind::Cut || kind == ItemKind::Isolate || kind == ItemKind::Split;
+}
 
 struct Item {
   Time at = 0;            // with `mark`: at the so-manieth time that it is reached

@@ -31,9 +31,9 @@ void draw_scenario(Plan& plan) {
 }  // namespace
 
 void draw_api(Plan& plan) {
-  draw_scenario(plan);
   Dice dice(plan.seed, Concern::ApiPlan, 0);
   const bool measures_scale = plan.nodes > 48 || plan.owners.size() > 1'000;
+  if (!measures_scale) draw_scenario(plan);
   if (measures_scale || plan.clusters() > 1 || plan.plan_class == PlanClass::Beyond || !dice.chance(450'000)) return;
   plan.knobs.api = 1;
   plan.knobs.organization = plan.seed % 3 == 0 ? 1 : 0;

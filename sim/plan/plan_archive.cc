@@ -14,6 +14,12 @@ void draw_archive(Plan& plan, bool may_aim) {
   const bool is_large = plan.nodes > 12 || plan.shards > 32 || plan.owners.size() > 1'000 || plan.seconds > 300;
   if (is_large || plan.clusters() > 1 || plan.plan_class == PlanClass::Beyond || !dice.chance(350'000)) return;
   plan.knobs.archive_ms = dice.roll(1'000, 2'500);
+  if (plan.seconds >= 30) {
+    Item scenario{.kind = ItemKind::BackupScenario};
+    scenario.object = static_cast<std::uint32_t>(dice.bits());
+    scenario.size = 500;
+    plan.items.push_back(scenario);
+  }
   const std::uint32_t processes = plan.process_of(plan.nodes - 1) + 1;
   // With three founders or more, every shard keeps a replica that takes part.
   if (processes - plan.knobs.joiners >= 3 && dice.chance(100'000)) plan.knobs.unarchived = dice.roll(1, processes);

@@ -47,8 +47,8 @@ TEST(Plan, calm_has_no_faults_and_single_only_one_family) {
              item.kind == ItemKind::GroupGrant || item.kind == ItemKind::Gate || item.kind == ItemKind::Ask ||
              item.kind == ItemKind::File || item.kind == ItemKind::Fetch || item.kind == ItemKind::Api ||
              item.kind == ItemKind::Retention || item.kind == ItemKind::Push || item.kind == ItemKind::Chat ||
-             item.kind == ItemKind::Grants || item.kind == ItemKind::Scenario || item.kind == ItemKind::Call ||
-             item.kind == ItemKind::Setting;
+             item.kind == ItemKind::Grants || item.kind == ItemKind::Scenario ||
+             item.kind == ItemKind::BackupScenario || item.kind == ItemKind::Call || item.kind == ItemKind::Setting;
     }));
   }
   EXPECT_NEAR(seen[PlanClass::Calm], 30, 20);

@@ -36,13 +36,16 @@ void leave_time(Plan& plan) {
   // Once a machine has vanished, a partition takes the quorum of its shards away, and nobody can even sign up.
   const bool loses_machine = std::ranges::count(plan.items, ItemKind::Vanish, &Item::kind) > 0;
   for (Item& item : plan.items) {
-    const bool is_partition =
-        item.kind == ItemKind::Isolate || item.kind == ItemKind::Split || item.kind == ItemKind::Cut;
-    if (loses_machine && is_partition) item.length = std::min(item.length, Time{plan.seconds} * second / 4);
+    if (loses_machine && is_cut(item.kind)) item.length = std::min(item.length, Time{plan.seconds} * second / 4);
   }
   // Those that join later can do nothing without a single founder.
   const bool has_one_founder = plan.knobs.joiners > 0 && !plan.is_founder(1);
-  if (has_one_founder) leave_time_to(plan, static_cast<std::uint32_t>(plan.knobs.per_process));
+  if (!has_one_founder) return;
+  leave_time_to(plan, static_cast<std::uint32_t>(plan.knobs.per_process));
+  // A leader whose clock disagrees with its peers' stores nothing, and this one has nobody to hand over to.
+  std::erase_if(plan.items, [&](const Item& item) {
+    return item.kind == ItemKind::WallJump && item.at < Time{plan.seconds} * second / 2;
+  });
 }
 
 }  // namespace chasqui::sim

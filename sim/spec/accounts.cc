@@ -188,7 +188,7 @@ void make_room_for_login(Step& step, Account& account, std::uint32_t ended) {
 
 Login& add_login(State& state, Account& account, const std::string& name, const std::string& secret,
                  api::Issuer::Credential credential) {
-  const auto id = static_cast<std::uint32_t>(account.logins.size() + 1);
+  const std::uint32_t id = ++account.last_login;
   Login& login = account.logins[id];
   login.user = account.id;
   login.id = login.series = id;
@@ -214,9 +214,9 @@ void describe_login(const Account& account, std::uint32_t device, api::Login& ou
   out.set_handle(account.handle());
 }
 
-void fail_login_if(Step& step, bool applies, client::Code code, Reason::Reason reason, int line) {
+void fail_login_if(Step& step, bool applies, client::Code code, Reason::Reason reason, std::string_view function) {
   if (applies && step.has_effects()) step.state.failed_logins_ms.push_back(step.state.now_ms);
-  step.stop_if(applies, code, reason, line);
+  step.stop_if(applies, code, reason, function);
 }
 
 void verify_password(Step& step, const std::string& password) {
@@ -264,6 +264,10 @@ bool is_in_audience(const State& state, const Account& owner, client::Audience a
 bool has_written(const State& state, UserId sender, UserId recipient) {
   const Model::Conversation* chat = state.model.conversation(ConversationId::direct(sender, recipient));
   return chat != nullptr && chat->gates.contains(sender) && chat->gates.at(sender).has_written;
+}
+
+bool shows_presence(const State& state, const Account& user, const Account& watcher) {
+  return !watcher.blocks(user.id) && is_in_audience(state, user, user.privacy.presence(), watcher.id);
 }
 
 bool shows_profile(const State& state, const Account& owner, UserId reader) {

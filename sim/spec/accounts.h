@@ -42,7 +42,7 @@ void describe_login(const Account& account, std::uint32_t device, api::Login& ou
 
 // Stops with a refusal that the access log counts.
 void fail_login_if(Step& step, bool applies, client::Code code, Reason::Reason reason = {},
-                   int line = __builtin_LINE());
+                   std::string_view function = __builtin_FUNCTION());
 void verify_password(Step& step, const std::string& password);
 enum class CodeUse : std::uint8_t { Login, DryRun, IdentityLink, Setup };
 void use_totp_code(Step& step, Account& account, const std::string& code, CodeUse use);
@@ -51,6 +51,7 @@ void use_totp_code(Step& step, Account& account, const std::string& code, CodeUs
 
 [[nodiscard]] bool is_in_audience(const State& state, const Account& owner, client::Audience audience, UserId other);
 [[nodiscard]] bool has_written(const State& state, UserId sender, UserId recipient);
+[[nodiscard]] bool shows_presence(const State& state, const Account& user, const Account& watcher);
 [[nodiscard]] bool shows_profile(const State& state, const Account& owner, UserId reader);
 // Only a name that everyone may see can be found.
 [[nodiscard]] bool matches_words(const Account& user, const std::string& shown_name, const std::string& query);

@@ -1,5 +1,7 @@
 #include "sim/spec/compare.h"
 
+#include "sim/spec/mismatch.h"
+
 #include <google/protobuf/text_format.h>
 
 #include <algorithm>
@@ -20,6 +22,8 @@ namespace {
 constexpr std::string_view exempt_fields[] = {
     // Random bytes, and hashes over them. I31 and I35 compare these with the log.
     "Payload.nonce", "Event.digest", "Event.link", ".chain",
+    // I43 and I55 check these.
+    ".restore_points",
     // Positions in a shard's log. I7 checks the index versions.
     "IndexEntry.version", ".top_version", ".top_time_ms", ".join_request", ".hides",
     // Best effort: these are written at most hourly, or kept for only the latest changes.
@@ -138,6 +142,10 @@ std::string difference(const Message& expected, const Message& actual) {
     if (!found.empty() && !is_listed(*field, exempt_fields)) return absl::StrCat(".", field->name(), found);
   }
   return {};
+}
+
+void require_equal(const std::string& what, const Message& expected, const Message& actual) {
+  if (const std::string found = difference(expected, actual); !found.empty()) throw Mismatch{what + found};
 }
 
 std::string text_of(const Message& message) {

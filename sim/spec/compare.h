@@ -20,4 +20,7 @@ inline constexpr char any_text[] = "(any)";
 // One line of the text format. Unlike ShortDebugString(), it is the same in every run.
 [[nodiscard]] std::string text_of(const Message& message);
 
+// Throws a Mismatch with the difference, after `what`.
+void require_equal(const std::string& what, const Message& expected, const Message& actual);
+
 }  // namespace chasqui::sim::spec

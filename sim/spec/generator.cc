@@ -5,11 +5,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/spec/accounts.h"
+#include "sim/spec/reading.h"
 
 namespace chasqui::sim::spec {
 namespace {
 
-constexpr int candidates_max = 12;
+constexpr int candidates_max = 16;
 
 // Requests that build up state are more frequent than those that destroy it.
 std::uint64_t weight_of(const std::string& name) {
@@ -59,13 +60,51 @@ std::string_view area_of(const Operation& operation) {
   return path.substr(0, path.find('/', path.starts_with("/v1/admin/") ? 10 : 4));
 }
 
+bool is_about_chat(const Operation& operation) {
+  if (operation.route != nullptr)
+    return area_of(operation) == "/v1/conversations" || area_of(operation) == "/v1/groups";
+  return operation.frame_field->message_type()->FindFieldByName("conversation") != nullptr ||
+         operation.name == "ws.watch" || operation.name == "ws.marks" || operation.name == "ws.sync";
+}
+
+std::string name_of(const Step::Refusal& refusal) {
+  return absl::StrCat(std::string(refusal.function), refusal.number, "/", static_cast<int>(refusal.code));
+}
+
+// The facts that a rule about a conversation is likely to depend on.
+std::string situation_of(const State& state, const Focus& focus) {
+  if (focus.login == nullptr) return {};
+  const ConversationId& id = focus.conversation;
+  const UserId caller = focus.login->user;
+  if (!state.model.has_part(id, caller)) return {};
+  std::string text;
+  const auto add = [&text](auto... facts) { (text.push_back(static_cast<char>(facts)), ...); };
+  if (const GroupModel* group = state.model.group(id)) {
+    for (const UserId user : {caller, focus.user->id})
+      add(group->is_member(user), group->is_admin(user), group->owner() == user);
+  } else {
+    add(state.accounts.at(caller).stance(id.other_than(caller)),
+        state.accounts.at(id.other_than(caller)).stance(caller));
+  }
+  if (const Model::Event* event = state.model.event(id, Seq(focus.seq)); event != nullptr && is_message(*event))
+    add(event->sender == caller, event->erased, event->withheld, event->edits_at.empty(), event->expires_ms == 0,
+        event->poll_options == 0);
+  return text;
+}
+
 }  // namespace
 
-// Each scenario concentrates on some areas, and omits some operations (swarm testing).
+// Each scenario concentrates on some areas, and omits some operations (swarm testing). Half of them are mostly chat,
+// because its rules need long histories among few people.
 Generator::Generator(State& state, Dice& dice) : state_(state), dice_(dice) {
   std::map<std::string_view, std::uint64_t> emphasis;
+  is_mostly_chat_ = dice_.chance(500'000);
   for (const Operation& operation : operations_) {
-    const std::uint64_t factor = emphasis.try_emplace(area_of(operation), dice_.chance(250'000) ? 5 : 1).first->second;
+    std::uint64_t factor = emphasis.try_emplace(area_of(operation), dice_.chance(250'000) ? 5 : 1).first->second;
+    if (is_mostly_chat_)
+      factor = is_about_chat(operation) && operation.name != "create_group" && operation.name != "delete_group"
+                   ? dice_.log_roll(4, 40)
+                   : 1;
     if (dice_.chance(900'000)) weighted_.insert(weighted_.end(), factor * weight_of(operation.name), &operation);
   }
 }
@@ -84,9 +123,12 @@ const Operation& Generator::choose_operation() {
   }
   constexpr const char* ways_in[] = {"sign_up",        "log_in",     "log_in",      "sso_login",
                                      "reset_password", "begin_totp", "confirm_totp"};
-  if (people < 4 && dice_.chance(600'000)) return named(any_of(dice_, ways_in));
+  if (people < 5 && dice_.chance(600'000)) return named(any_of(dice_, ways_in));
   if (bots == 0 && dice_.chance(200'000)) return named("create_token");
-  if (state_.accounts.size() < 6 && dice_.chance(100'000)) return named("create_group");
+  const auto groups = std::ranges::count_if(state_.conversations, [this](const auto& one) {
+    return one.first.is_group() && state_.model.group(one.first)->size() > 1;
+  });
+  if (groups < 2 && dice_.chance(100'000)) return named("create_group");
   return *any_of(dice_, weighted_);
 }
 
@@ -153,6 +195,10 @@ Focus Generator::choose_focus(const Operation& operation, const std::vector<Logi
   const Model::Event* event = state_.model.event(focus.conversation, Seq(focus.seq));
   if (event != nullptr && event->about && dice_.chance(700'000)) focus.seq = event->about.value();
 
+  // Most events are not messages, and most requests need one.
+  for (int left = 3;
+       left > 0 && event != nullptr && !is_message(*state_.model.event(focus.conversation, Seq(focus.seq))); --left)
+    focus.seq = head + 1 - dice_.log_roll(1, head);
   // Often the request is about the same things as the previous one, so that it meets that one's effects.
   if (last_focus_.user == nullptr || dice_.chance(600'000)) return focus;
   focus.user = last_focus_.user;
@@ -186,16 +232,23 @@ std::optional<Request> Generator::search(const Operation& operation, const std::
     Step dry_run(state_, request.login, nullptr);
     apply_rule(dry_run, request);
     if (!dry_run.is_covered || dry_run.refusals.size() > 1) continue;
-    if (dry_run.refusals.empty()) {
+    const std::string guard = dry_run.refusals.empty() ? "" : name_of(dry_run.refusals.front());
+    const std::string test =
+        absl::StrCat(operation.name, guard,
+                     is_about_chat(operation) && (guard.empty() || dry_run.refusals.front().function == "send_event")
+                         ? situation_of(state_, focus)
+                         : "");
+    if (guard.empty()) {
       request.is_malformed =
-          wants_refusal && operation.route != nullptr && dice_.chance(200'000) && values_.exceed_a_limit(*request.body);
-      if (wants_refusal && !request.is_malformed && i < candidates_max / 2) continue;
+          wants_refusal && operation.route != nullptr && dice_.chance(100'000) && values_.exceed_a_limit(*request.body);
+      if ((wants_refusal || (burst_left_ == 0 && is_about_chat(operation) && tested_.contains(test))) &&
+          !request.is_malformed && i < candidates_max / 2)
+        continue;
     } else {
-      const int line = dry_run.refusals.front().line;
-      const bool is_new = refusals_met_.emplace("", line).second ||
-                          (wants_refusal && refusals_met_.emplace(operation.name, line).second);
+      const bool is_new = tested_.insert(guard).second || (wants_refusal && !tested_.contains(test));
       if (!is_new && !(dry_run.has_side_effect && dice_.chance(500'000))) continue;
     }
+    tested_.insert(test);
     last_operation_ = &operation;
     last_focus_ = focus;
     return request;
@@ -232,7 +285,9 @@ void Generator::succeeded(const Request& request, const Response& response) {
   if (request.first_response) return;
   Request retry = request;
   retry.first_response = response.body;
-  if (!request.idempotency_key.empty()) retries_.push_back(retry);
+  // A late retry of an addition is charged again.
+  if (!request.idempotency_key.empty() && !(state_.limits_strangers && area_of(*request.operation) == "/v1/groups"))
+    retries_.push_back(retry);
   if ((request.operation->name == "sign_up" || request.operation->name == "log_in") && dice_.chance(200'000))
     next_ = retry;
 }

@@ -1,7 +1,8 @@
 // Chooses the requests of a scenario.
 //
 // It fills candidates at random, and asks the rule what each would do. Usually it sends one that must succeed, and
-// otherwise one that has a single reason for refusal, which the scenario has not met yet.
+// otherwise one that has a single reason for refusal, which the scenario has not met yet. It prefers situations that
+// are new to the scenario, such as an admin who edits another member's poll.
 #pragma once
 
 #include <optional>
@@ -38,7 +39,8 @@ class Generator {
   Values values_{state_, dice_};
   std::vector<Operation> operations_ = all_operations();
   std::vector<const Operation*> weighted_;  // each as often as its weight says
-  std::set<std::pair<std::string, int>> refusals_met_;
+  std::set<std::string> tested_;            // refusals, and operations with their result and situation
+  bool is_mostly_chat_ = false;
   std::vector<Request> retries_;
   std::optional<Request> next_;
   // A burst repeats one operation on one target, in order to reach limits.

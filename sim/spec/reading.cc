@@ -11,8 +11,12 @@
 namespace chasqui::sim::spec {
 namespace {
 
-std::vector<Seq> visible_edits(const State& state, const ConversationId& id, Seq seq, UserId reader) {
+// A group does not filter the edits for each reader. A former member is told of none if the last one came after they
+// left.
+std::vector<Seq> known_edits(const State& state, const ConversationId& id, Seq seq, UserId reader) {
   std::vector<Seq> edits = state.model.event(id, seq)->edits_at;
+  if (id.is_group())
+    return edits.empty() || edits.back() <= last_visible(state, id, reader) ? edits : std::vector<Seq>();
   std::erase_if(edits, [&](Seq edit) { return !is_visible(state, id, edit, reader); });
   return edits;
 }
@@ -133,8 +137,8 @@ const client::Payload& payload_of(const State& state, const ConversationId& id, 
 }
 
 const client::Payload& edited_payload(const State& state, const ConversationId& id, Seq seq, UserId reader) {
-  const std::vector<Seq> edits = visible_edits(state, id, seq, reader);
-  return payload_of(state, id, edits.empty() ? seq : edits.back());
+  const std::vector<Seq> edits = known_edits(state, id, seq, reader);
+  return payload_of(state, id, edits.empty() || !is_visible(state, id, edits.back(), reader) ? seq : edits.back());
 }
 
 client::Event protocol_event(const State& state, const ConversationId& id, Seq seq, UserId reader) {
@@ -160,14 +164,19 @@ client::Event protocol_event(const State& state, const ConversationId& id, Seq s
   out.set_mentions_everyone(event.mentions_everyone);
   out.set_replied_user(event.replied_user.value());
   const Seq message = event.about_kind == client::About::EDIT ? event.about : seq;
-  for (const Seq edit : visible_edits(state, id, message, reader)) {
+  for (const Seq edit : known_edits(state, id, message, reader)) {
     if (edit < seq) out.set_edited_before(edit.value());
     if (message != seq) continue;
     out.set_edited_by(edit.value());
     out.set_edits(out.edits() + 1);
   }
+  // All members get the same edit, so it can name one from a time when the reader was away.
+  for (const Seq edit : state.model.event(id, message)->edits_at) {
+    if (id.is_group() && edit < seq) out.set_edited_before(edit.value());
+  }
   if (event.erased) {
     out.set_erased_by(last_event_about(state, id, message, client::About::DELETION).value());
+    if (id.is_group()) out.set_erased_by(std::min(out.erased_by(), last_visible(state, id, reader).value()));
     out.set_expired(out.erased_by() == 0);
     return out;
   }
@@ -202,7 +211,9 @@ api::Event http_event(const State& state, const ConversationId& id, Seq seq, Use
     out.set_type(type);
   if (event.has_about())
     out.has_type() ? out.set_target_seq(event.about().seq()) : out.set_reply_to(event.about().seq());
-  const Seq content = shows_edit && out.is_edited() ? Seq(event.edited_by()) : seq;
+  const Seq content = shows_edit && out.is_edited() && is_visible(state, id, Seq(event.edited_by()), reader)
+                          ? Seq(event.edited_by())
+                          : seq;
   show_content(payload_of(state, id, content), absl::StrCat("/v1/files/", id.hex(), "/", content.value(), "/"), out);
   return out;
 }
@@ -226,6 +237,10 @@ client::Gate gate_of(const State& state, const Account& user, const Conversation
   const Model::Conversation* chat = state.model.conversation(id);
   const bool is_open = chat != nullptr && chat->gates.contains(user.id) && chat->gates.at(user.id).is_open();
   return is_open ? client::OPEN : user.stance(id.other_than(user.id));
+}
+
+UserId inviter_of(const State& state, const Account& user, const ConversationId& id) {
+  return state.model.event(id, user.chats.at(id).invited)->sender;
 }
 
 Model::Marks visible_marks(const State& state, const ConversationId& id, UserId member, const Account& reader) {

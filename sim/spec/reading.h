@@ -29,6 +29,8 @@ void describe_permissions(const client::GroupPermissions& permissions, api::Grou
 
 [[nodiscard]] std::vector<std::uint64_t> visible_pins(const State& state, const ConversationId& id, UserId reader);
 [[nodiscard]] client::Gate gate_of(const State& state, const Account& user, const ConversationId& id);
+// The sender of the last invitation that was announced to the user.
+[[nodiscard]] UserId inviter_of(const State& state, const Account& user, const ConversationId& id);
 // The watermarks of `member`, as far as the reader may know them.
 [[nodiscard]] Model::Marks visible_marks(const State& state, const ConversationId& id, UserId member,
                                          const Account& reader);

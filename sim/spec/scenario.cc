@@ -6,10 +6,13 @@
 #include "core/base/digest.h"
 #include "core/base/levels.h"
 #include "sim/spec/accounts.h"
+#include "sim/spec/cleanup.h"
 #include "sim/spec/generator.h"
 #include "sim/spec/membership.h"
+#include "sim/spec/new_client.h"
 #include "sim/spec/notifications.h"
 #include "sim/spec/reading.h"
+#include "sim/spec/row_damage.h"
 #include "sim/spec/sending.h"
 #include "sim/spec/testbed.h"
 
@@ -39,10 +42,6 @@ void reconfigure(Dice& dice, AccountPolicy& policy) {
   policy.turn_urls.assign(dice.roll(0, 1), "turn:relay.example");
 }
 
-void require_equal(const std::string& what, const Message& expected, const Message& actual) {
-  if (const std::string found = difference(expected, actual); !found.empty()) throw Mismatch{what + found};
-}
-
 template <class Delivered>
 void require_delivered(const char* what, std::map<std::string, Delivered>& due,
                        std::map<std::string, Delivered>& seen) {
@@ -58,17 +57,22 @@ class Runner {
     commit(state_, LoggedLevel{levels::newest});
     commit(state_, LoggedCheck{});  // A level applies from the next entry on.
     state_.policy = first_policy(dice_);
+    state_.limits_strangers = !scenario_.is_cluster && dice_.chance(500'000);
     Testbed testbed(state_, dice_, scenario_.is_cluster ? 3 : 1);
     if (dice_.chance(500'000)) testbed.add_cell();
     finish_step(testbed);
     while (outcome_.requests < scenario_.requests) {
-      dice_.chance(outcome_.requests == 30 ? 700'000 : 8'000) ? disturb(testbed) : check_request(testbed);
+      dice_.chance(outcome_.requests == 30 ? 550'000 : 12'000) ? disturb(testbed) : check_request(testbed);
       finish_step(testbed);
     }
+    request_ = {};
+    check_new_clients(testbed);
+    if (dice_.chance(600'000)) check_cleanup(state_, testbed.cluster());
+    check_row_damage(testbed.cluster(), dice_);
   }
 
   [[nodiscard]] std::string describe_request() const {
-    if (request_.operation == nullptr) return "the start";
+    if (request_.operation == nullptr) return outcome_.requests == 0 ? "the start" : "the end";
     const Login* login = request_.login;
     const std::string caller = login != nullptr ? absl::StrCat(state_.accounts.at(login->user).handle(), ".", login->id)
                                : request_.is_operator ? "the operator"
@@ -79,12 +83,30 @@ class Runner {
 
  private:
   void disturb(Testbed& testbed) {
-    const std::uint64_t choice = dice_.roll(0, 4);
-    if (scenario_.trace)
-      scenario_.trace(choice == 0 ? "a cell is added" : choice == 1 ? "a node restarts" : "the settings change");
-    if (choice > 1) reconfigure(dice_, state_.policy);
-    choice == 0 ? testbed.add_cell() : testbed.restart(choice > 1);
+    const auto change_settings = [&] {
+      reconfigure(dice_, state_.policy);
+      testbed.restart(true);
+    };
+    const std::pair<const char*, std::function<void()>> disturbances[] = {
+        {"a cell is added", [&] { testbed.add_cell(); }}, {"the cluster is restored", [&] { testbed.restore(); }},
+        {"a link breaks", [&] { testbed.break_link(); }}, {"a node restarts", [&] { testbed.restart(false); }},
+        {"the settings change", change_settings},         {"the settings change", change_settings}};
+    const auto& [description, apply] =
+        outcome_.requests == 30 ? *std::rbegin(disturbances) : any_of(dice_, disturbances);
+    if (scenario_.trace) scenario_.trace(description);
+    apply();
     generator_.cancel_retry();
+  }
+
+  void check_new_clients(Testbed& testbed) {
+    int left = 3;
+    for (const auto& [id, account] : state_.accounts) {
+      const auto login = std::ranges::find_if(account.logins, [this](const auto& one) {
+        return is_usable(state_, one.second) && one.second.kind() == api::Grant::DEVICE &&
+               !lacks_totp(state_, one.second, false);
+      });
+      if (login != account.logins.end() && left-- > 0) check_new_client(state_, testbed.cluster(), login->second);
+    }
   }
 
   void check_request(Testbed& testbed) {

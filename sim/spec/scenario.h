@@ -11,7 +11,7 @@ namespace chasqui::sim::spec {
 
 struct Scenario {
   std::uint64_t seed = 0;
-  std::uint64_t requests = 0;  // a shorter scenario is a prefix of a longer one
+  std::uint64_t requests = 0;  // those of a shorter scenario are a prefix of a longer one's
   bool is_cluster = false;
   std::function<void(const std::string& line)> trace = {};
 };
@@ -25,5 +25,10 @@ struct Outcome {
 };
 
 [[nodiscard]] Outcome run(const Scenario& scenario);
+
+namespace archive {
+// The same for the continuous backup (sim/spec/backup/). A request is a round, and a step is an operation.
+[[nodiscard]] Outcome run(const Scenario& scenario);
+}  // namespace archive
 
 }  // namespace chasqui::sim::spec

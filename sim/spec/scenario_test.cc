@@ -19,6 +19,15 @@ TEST(Scenario, every_route_and_request_succeeds_in_some_seed) {
   EXPECT_EQ(missing, std::set<std::string>());
 }
 
+TEST(Scenario, archivers_follow_the_specification_and_their_seed) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    const Outcome outcome = archive::run({.seed = seed, .requests = 200});
+    EXPECT_EQ(outcome.failure, "") << "seed " << seed;
+    EXPECT_GE(outcome.requests, 200U);
+    EXPECT_EQ(archive::run({.seed = seed, .requests = 200}).hash, outcome.hash);
+  }
+}
+
 TEST(Scenario, is_a_function_of_its_seed) {
   const auto hash_of_seed = [](std::uint64_t seed) {
     const Outcome outcome = run({.seed = seed, .requests = 100, .is_cluster = true});

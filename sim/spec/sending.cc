@@ -85,6 +85,36 @@ void check_content(Step& step, const client::Payload& payload) {
   }
 }
 
+// Returns false if the request exceeds the quota.
+bool charge(Step& step, Quota& quota, std::uint64_t count) {
+  const bool is_valid = step.refusals.empty();
+  const bool exceeds = quota.used + count > quota.size;
+  step.assume(count <= quota.size && (exceeds ? is_valid : quota.used + quota.maybe_used + count <= quota.size));
+  if (step.is_real() && !exceeds) (is_valid ? quota.used : quota.maybe_used) += count;
+  return !exceeds;
+}
+
+bool charge_for_strangers(Step& step, const Draft& draft) {
+  const State& state = step.state;
+  if (!state.limits_strangers || draft.by_moderator || draft.sender == server_user) return true;
+  Account& sender = step.state.accounts.at(draft.sender);
+  const ConversationId& id = draft.conversation;
+  if (id.has_direct_member(sender.id)) {
+    const Account& recipient = state.accounts.at(id.other_than(sender.id));
+    if (has_written(state, sender.id, recipient.id) || gate_of(state, recipient, id) == client::OPEN ||
+        is_trusted(state, sender, recipient))
+      return true;
+    return charge(step, sender.quotas.first_messages, 1);
+  }
+  std::set<std::uint64_t> added(added_by(draft.payload.change()).begin(), added_by(draft.payload.change()).end());
+  added.erase(sender.id.value());
+  for (const std::uint64_t user : added) step.assume(!state.accounts.at(UserId(user)).is_embedded());
+  const bool is_colleague = sender.is_bot() || sender.shown.is_admin() ||
+                            (sender.is_person() && state.policy.trust == AccountPolicy::Trust::Organization);
+  return added.empty() ||
+         charge(step, is_colleague ? sender.quotas.colleagues_added : sender.quotas.strangers_added, added.size());
+}
+
 // The group is still as it was before the change.
 void describe_change(const GroupModel& group, const LoggedSend& send, std::int64_t now_ms, client::Event& out) {
   client::GroupChange& change = *out.mutable_change() = *send.change;
@@ -183,6 +213,10 @@ Seq append_event(State& state, const Draft& draft) {
   return seq;
 }
 
+void check_quotas(Step& step, const Draft& draft) {
+  step.stop_if(!charge_for_strangers(step, draft), client::RESOURCE_EXHAUSTED);
+}
+
 Seq send_event(Step& step, const Draft& draft) {
   State& state = step.state;
   const ConversationId& id = draft.conversation;
@@ -195,7 +229,8 @@ Seq send_event(Step& step, const Draft& draft) {
     step.refuse_if(!state.accounts.at(UserId(change.set_role().user())).is_active(), client::INVALID_ARGUMENT);
   LoggedSend send = command_of(state, draft);
   const client::Code code = state.model.refusal_of(send, {state.now_ms});
-  step.refuse_if(code != client::OK, code, {}, -static_cast<int>(code));
+  step.refuse_if(code != client::OK, code);
+  if (!change.has_create()) check_quotas(step, draft);
 
   const GroupModel* group = state.model.group(id);
   const bool must_wait = group != nullptr && group->must_be_let_in(draft.sender, {state.now_ms}, change);
@@ -220,6 +255,8 @@ void send_over_http(Step& step, const ConversationId& conversation, const client
   expected.set_time_ms(step.state.now_ms);
   const api::Event event = http_event(step.state, conversation, seq, step.caller_id());
   if (event.has_invited()) *expected.mutable_invited() = event.invited();
+  // A deletion does not need the recipient's status, and has it only by chance.
+  if (event.type() == api::Event::DELETION) step.actual(expected).clear_recipient_is_suspended();
   if (conversation.is_group() || event.type() == api::Event::DELETION) return;
   if (!step.state.accounts.at(conversation.other_than(step.caller_id())).is_active())
     expected.set_recipient_is_suspended(true);

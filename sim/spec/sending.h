@@ -32,4 +32,7 @@ Seq append_event(State& state, const Draft& draft);
   return hash.size() == 32 && hash.front() == 'u';
 }
 
+// send_event() includes this, except for a new group, whose ID is known only after accept().
+void check_quotas(Step& step, const Draft& draft);
+
 }  // namespace chasqui::sim::spec

@@ -104,6 +104,22 @@ struct Chat {
   std::set<Seq> backlog;  // of a bot
 };
 
+// A rate limit that never refills. Only a restart resets it.
+struct Quota {
+  std::uint64_t size = 0;
+  std::uint64_t used = 0;
+  std::uint64_t maybe_used = 0;  // by requests that were refused for another reason
+};
+inline constexpr std::uint64_t first_messages_max = 2;
+inline constexpr std::uint64_t strangers_added_max = 6;
+inline constexpr std::uint64_t colleagues_added_max = 9;
+
+struct Quotas {
+  Quota first_messages{first_messages_max};
+  Quota strangers_added{strangers_added_max};
+  Quota colleagues_added{colleagues_added_max};
+};
+
 struct Account {
   UserId id;
   api::Account shown;  // the fields that need no computation
@@ -114,6 +130,8 @@ struct Account {
   Totp totp;
   Ticket reset_link;
   std::map<std::uint32_t, Login> logins;
+  std::uint32_t last_login = 0;
+  std::int64_t left_ms = 0;  // when a session was last closed
 
   std::string identity;  // the subject
   Issuer identity_issuer;
@@ -133,6 +151,7 @@ struct Account {
   std::uint64_t settings_version = 0;
   std::map<UserId, client::Gate> stances;  // as last requested
   std::set<UserId> declined;
+  Quotas quotas;
   std::map<ConversationId, Chat> chats;
 
   [[nodiscard]] const std::string& handle() const { return shown.handle(); }
@@ -140,6 +159,9 @@ struct Account {
   [[nodiscard]] bool is_embedded() const { return shown.has_application(); }
   [[nodiscard]] bool is_person() const { return !is_bot() && !is_embedded(); }
   [[nodiscard]] bool is_active() const { return !is_deleted && !shown.is_suspended(); }
+  [[nodiscard]] bool is_online() const {
+    return std::ranges::any_of(logins, [](const auto& one) { return one.second.is_connected && !one.second.is_link; });
+  }
   [[nodiscard]] bool has_login(std::uint32_t number) const {
     return logins.contains(number) && !logins.at(number).is_out;
   }
@@ -188,7 +210,8 @@ struct Deliveries {
 
 struct State {
   AccountPolicy policy;
-  std::int64_t now_ms = 0;  // the start of the current step
+  bool limits_strangers = false;  // whether the Quotas apply
+  std::int64_t now_ms = 0;        // the start of the current step
   std::int64_t restarted_ms = 0;
   std::map<UserId, Account> accounts;
   std::map<ConversationId, Conversation> conversations;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "sim/spec/compare.h"
+#include "sim/spec/mismatch.h"
 #include "sim/spec/state.h"
 
 namespace chasqui::sim::spec {
@@ -21,21 +22,13 @@ struct Response {
   std::shared_ptr<Message> body;  // of a success; the items of all pages
 };
 
-// Thrown when the server contradicts a rule.
-struct Mismatch {
-  std::string what;
-};
-
-inline void require(bool holds, const char* what) {
-  if (!holds) throw Mismatch{what};
-}
-
 class Step {
  public:
   struct Refusal {
     client::Code code;
-    Reason::Reason reason;  // UNSPECIFIED matches any
-    int line;               // of the rule
+    Reason::Reason reason;      // UNSPECIFIED matches any
+    std::string_view function;  // that has stated it
+    int number;                 // among the statements of that function
   };
   struct Stop {};  // thrown to leave a rule early
 
@@ -43,12 +36,15 @@ class Step {
   Step(State& shared, Login* token, const Response* response) : state(shared), login(token), response_(response) {}
 
   // If several refusals apply, the server may choose among them.
-  void refuse_if(bool applies, client::Code code, Reason::Reason reason = {}, int line = __builtin_LINE()) {
-    if (applies) refusals.push_back({code, reason, line});
+  void refuse_if(bool applies, client::Code code, Reason::Reason reason = {},
+                 std::string_view function = __builtin_FUNCTION()) {
+    const int number = ++statements_[function];
+    if (applies) refusals.push_back({code, reason, function, number});
   }
   // For a refusal after which the rule cannot continue.
-  void stop_if(bool applies, client::Code code, Reason::Reason reason = {}, int line = __builtin_LINE()) {
-    refuse_if(applies, code, reason, line);
+  void stop_if(bool applies, client::Code code, Reason::Reason reason = {},
+               std::string_view function = __builtin_FUNCTION()) {
+    refuse_if(applies, code, reason, function);
     if (applies) accept();
   }
   // The rule does not cover the request unless this holds. The generator then discards the request.
@@ -89,6 +85,7 @@ class Step {
 
  private:
   const Response* response_;
+  std::map<std::string_view, int> statements_;
 };
 
 template <class List, class Predicate>

@@ -14,8 +14,8 @@ namespace {
 constexpr Address client_address{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xFF, 0xFF, 192, 0, 2, 7};
 constexpr std::size_t sessions_max = 6;
 
-// The rules know no rate limit, and need every job to finish within a step.
-Limits limits_of_scenario(Dice& dice) {
+// The rules know only the rate limits for strangers, and need every job to finish within a step.
+Limits limits_of_scenario(const State& state, Dice& dice) {
   Limits limits = Limits::bench();
   limits.deadline_ms_max = 2'000;
   limits.idle_timeout_ms = day_ms;
@@ -23,7 +23,13 @@ Limits limits_of_scenario(Dice& dice) {
   limits.heartbeat_ms = 300;
   limits.election_timeout_ms = 1'500;
   if (dice.chance(500'000)) limits.page_events_max = 8;
+  if (dice.chance(300'000)) limits.overlay_bytes_max = 4'096;
   if (dice.chance(300'000)) limits.feed_kept_event_bytes_max = 0;
+  if (!state.limits_strangers) return limits;
+  limits.first_message_user_burst = first_messages_max;
+  limits.add_user_burst = strangers_added_max;
+  limits.trusted_add_user_burst = colleagues_added_max;
+  limits.first_message_user_refill_ms = limits.add_user_refill_ms = limits.trusted_add_user_refill_ms = day_ms;
   return limits;
 }
 
@@ -64,7 +70,7 @@ testing::Login credentials_of(const Login& login) {
 }  // namespace
 
 Testbed::Testbed(State& state, Dice& dice, std::size_t nodes)
-    : state_(state), dice_(dice), cluster_(nodes, {3}, limits_of_scenario(dice)) {
+    : state_(state), dice_(dice), cluster_(nodes, {3}, limits_of_scenario(state, dice)) {
   cluster_.client_address = client_address;
   cluster_.link_time = Duration{20'000};
   cluster_.on_external_work = [this](const std::string& bytes) {
@@ -84,6 +90,7 @@ Testbed::Testbed(State& state, Dice& dice, std::size_t nodes)
   cluster_.run_for(seconds(8));  // until the feature level has risen
   state_.now_ms = cluster_.now().wall.ms / 1'000 * 1'000;
   restart(true);
+  watch_for_repairs();
 }
 
 template <class Condition>
@@ -190,8 +197,11 @@ Response Testbed::exchange(const testing::Client& client, client::ClientFrame fr
 Response Testbed::connect(Login& login) {
   if (sessions_.size() == sessions_max)
     disconnect(std::next(sessions_.begin(), static_cast<std::ptrdiff_t>(dice_.roll(0, sessions_max - 1)))->first);
+  sessions_changed_ms_ = state_.now_ms;
   const testing::Client client = cluster_.open(dice_.roll(1, cluster_.count()));
-  Response response = exchange(client, testing::hello_of(credentials_of(login), Version(), last_id_));
+  client::ClientFrame hello = testing::hello_of(credentials_of(login), Version(), last_id_);
+  hello.mutable_hello()->set_can_rewind(true);
+  Response response = exchange(client, hello);
   login.is_connected = response.error.code() == client::OK;
   if (login.is_connected) sessions_[{login.user, login.id}] = {client};
   cluster_.run_for(milliseconds(1));
@@ -199,8 +209,10 @@ Response Testbed::connect(Login& login) {
 }
 
 void Testbed::disconnect(LoginId id) {
+  sessions_changed_ms_ = state_.now_ms;
   const testing::Client client = sessions_.extract(id).mapped().client;
   state_.accounts.at(id.first).logins.at(id.second).is_connected = false;
+  if (!cluster_.closed(client)) state_.accounts.at(id.first).left_ms = state_.now_ms;
   if (!cluster_.closed(client)) cluster_.input(client.node, SessionClosed{client.session});
 }
 
@@ -217,9 +229,16 @@ void Testbed::type_while_watched(const Login& watcher) {
       cluster_.send_frame(session.client, frame);
     }
   }
-  cluster_.run_for(milliseconds(700));
+}
+
+// Only one session watches at a time, so that no other gets the typing.
+void Testbed::end_watch() {
+  const auto session = sessions_.find(std::exchange(watcher_, {}));
+  if (session == sessions_.end() || cluster_.closed(session->second.client)) return;
+  client::ClientFrame frame;
   frame.mutable_watch();
-  exchange(sessions_.at({watcher.user, watcher.id}).client, frame);
+  exchange(session->second.client, frame);
+  session->second.updates.watch(state_, {});
 }
 
 Response Testbed::send(const Request& request) {
@@ -235,19 +254,27 @@ Response Testbed::send(const Request& request) {
     if (Response refused = connect(login); !login.is_connected) return refused;
   }
   const auto& frame = static_cast<const client::ClientFrame&>(*request.body);
-  Response response = exchange(sessions_.at({login.user, login.id}).client, frame);
-  if (frame.has_watch()) type_while_watched(login);
+  if (frame.has_watch()) end_watch();
+  Session& session = sessions_.at({login.user, login.id});
+  Response response = exchange(session.client, frame);
+  if (!frame.has_watch()) return response;
+  watcher_ = {login.user, login.id};
+  watched_ms_ = state_.now_ms;
+  session.updates.watch(state_, static_cast<const client::ServerFrame&>(*response.body).presences());
+  type_while_watched(login);
   return response;
 }
 
-// I17 and I32 check the frames that are omitted here, through the client core that merges them.
 void Testbed::collect_frames(Session& session, client::ServerMessage& out) {
   const std::vector<client::ServerFrame>& received = cluster_.received(session.client);
   for (; session.frames_read < received.size(); ++session.frames_read) {
     const client::ServerFrame& frame = received[session.frames_read];
-    if (frame.request_id() != 0 || frame.has_head() || frame.has_receipt() || frame.has_group_receipts() ||
-        frame.has_presences())
+    if (frame.request_id() != 0) {
+      require(std::exchange(session.answered_id, frame.request_id()) < frame.request_id(),
+              "a request gets two responses");
       continue;
+    }
+    if (session.updates.take(frame)) continue;
     client::ServerFrame& kept = *out.add_frames() = frame;
     if (!frame.has_partial_text()) continue;
     client::PartialText& partial = *kept.mutable_partial_text();
@@ -266,41 +293,17 @@ Deliveries Testbed::finish_step() {
     if (is_usable(state_, login) && !login.is_link && !lacks_totp(state_, login, false)) {
       require(!cluster_.closed(session.client), "the session of a valid login is closed");
       collect_frames(session, seen_.frames[id]);
+      session.updates.check_step(state_, state_.accounts.at(id.first));
       continue;
     }
     require(cluster_.closed(session.client) || (!login.is_out && !has_expired(state_, login)),
             "a session outlives its login");
     disconnect(id);
   }
+  check_prefetches();
+  require(repair_.empty(), "without a fault, ", repair_);
+  if (state_.now_ms > watched_ms_ + 6 * step_ms) end_watch();
   return std::exchange(seen_, {});
-}
-
-void Testbed::restart(bool all_nodes) {
-  const std::size_t first = all_nodes ? 1 : dice_.roll(1, cluster_.count());
-  const std::size_t last = all_nodes ? cluster_.count() : first;
-  for (auto next = sessions_.begin(); next != sessions_.end();) {
-    if (const auto& [id, session] = *next++; all_nodes || session.client.node == first) disconnect(id);
-  }
-  cluster_.set_account_policy(state_.policy);
-  for (std::size_t node = first; node <= last; ++node) {
-    if (dice_.chance(800'000)) cluster_.flush(node);
-    cluster_.kill(node);
-  }
-  for (std::size_t node = first; node <= last; ++node) {
-    cluster_.restart(node);
-    cluster_.store(node).evict_all();
-  }
-  state_.restarted_ms = state_.now_ms;
-  cluster_.run_for(seconds(cluster_.count() == 1 ? 1 : 30));  // Leaders return to their preferred nodes.
-}
-
-void Testbed::add_cell() {
-  if (cluster_.count() == 1 || cells_ == 2) return;
-  peer::MapWish wish;
-  wish.mutable_add_cell()->set_number(++cells_);
-  wish.mutable_add_cell()->set_shards(1);
-  require(cluster_.wish(1, wish).code == 0, "a cell cannot be added");
-  cluster_.run_for(seconds(15));
 }
 
 }  // namespace chasqui::sim::spec

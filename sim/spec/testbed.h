@@ -4,8 +4,10 @@
 #include <map>
 #include <string>
 
+#include "core/base/keys.h"
 #include "core/testing/nodes.h"
 #include "sim/draw.h"
+#include "sim/spec/live_updates.h"
 #include "sim/spec/operations.h"
 
 namespace chasqui::sim::spec {
@@ -24,6 +26,10 @@ class Testbed {
   // Kills and restarts one node or all, with the state's policy and an empty cache.
   void restart(bool all_nodes);
   void add_cell();
+  void break_link();
+  // Replaces all disks by a restore of the present state.
+  void restore();
+  [[nodiscard]] testing::Nodes& cluster() { return cluster_; }
 
   [[nodiscard]] std::uint64_t node_steps() const { return cluster_.steps(); }
 
@@ -32,6 +38,8 @@ class Testbed {
     testing::Client client;
     std::size_t frames_read = 0;
     std::map<std::uint64_t, std::string> partial_texts = {};  // by digest
+    LiveUpdates updates = {};
+    std::uint64_t answered_id = 0;
   };
 
   template <class Condition>
@@ -42,7 +50,15 @@ class Testbed {
   Response exchange(const testing::Client& client, client::ClientFrame frame);
   Response connect(Login& login);
   void disconnect(LoginId id);
+  void end_watch();
   void type_while_watched(const Login& watcher);
+  void start_nodes(std::size_t first, std::size_t last);
+  void watch_for_repairs();
+  void allow_repairs();
+  void check_prefetches();
+  [[nodiscard]] std::size_t elections() const;
+  void drain(std::size_t node);
+  void stay_down();
   void collect_frames(Session& session, client::ServerMessage& out);
 
   State& state_;
@@ -50,8 +66,15 @@ class Testbed {
   testing::Nodes cluster_;
   std::map<LoginId, Session> sessions_;
   Deliveries seen_;
-  std::uint64_t last_id_ = 1'000'000;  // above the calls that the cluster numbers itself
+  LoginId watcher_;
+  std::int64_t watched_ms_ = 0;
+  std::map<std::size_t, std::size_t> blocking_reads_;        // by node: how many have been checked
+  std::map<std::pair<std::size_t, keys::Kind>, int> waits_;  // steps with such a read
+  std::uint64_t last_id_ = 1'000'000;                        // above the calls that the cluster numbers itself
   std::uint32_t cells_ = 0;
+  std::int64_t disturbed_until_ms_ = INT64_MAX;
+  std::int64_t sessions_changed_ms_ = 0;
+  std::string repair_;  // that has happened without a fault
 };
 
 }  // namespace chasqui::sim::spec

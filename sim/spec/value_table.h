@@ -37,7 +37,8 @@ inline constexpr std::pair<std::string_view, std::string_view> value_table[] = {
     {"StreamRequest.text", "I|I think|I think so|No"},
     {".text", "hello|hi @<handle> and @<handle>|all of you @everyone|see\thttps://page.example|~<long>|~"},
     {"Send.payload",
-     "text: 'hey'|text: 'fwd' forwards: 1 mentions: <id>|text: 're' about {kind: REPLY seq: <seq>}|sealed: 'x'|"
+     "text: 'hey'|text: 'fwd' forwards: 1 mentions: <id>|text: 're' mentions: <id> about {kind: REPLY seq: "
+     "<seq>}|sealed: 'x'|"
      "contact {name: 'Rosa' phone: '1'}|location {latitude_e7: -120464000 longitude_e7: 5 name: 'Lima'}|"
      "call {has_video: true id: 1}|call {outcome: BUSY duration_s: 3} about {kind: CALL_END seq: <seq>}|"
      "change {mute {user: <id>}} lasts_ms: 351000|change {mute {user: <id>}}"},
@@ -67,7 +68,7 @@ inline constexpr std::pair<std::string_view, std::string_view> value_table[] = {
     {".options", "option <number>"},
     {".choices_max", "1|2"},
     {".votes", "0|1|~5"},
-    {".timer_s", "0|0|8|351"},
+    {".timer_s", "0|8|71|351"},
     {".number", "1|2"},
     {".acknowledged", "0|1"},
     {".data", "offer"},

@@ -126,6 +126,10 @@ std::string Values::name_of(const Account& user, const Field& field) {
 std::string Values::expand(const std::string& variable, const Focus& focus, const Field& field) {
   const ConversationId& id = focus.conversation;
   if (variable == "conversation") {
+    // Before cells, every bit of a group's ID was random. No such group exists here, but it must be looked for in cell
+    // 0.
+    if (id.is_group() && field.type() != Field::TYPE_BYTES && dice_.chance(10'000))
+      return absl::StrCat(absl::Hex(dice_.bits() | 1ULL << 63), absl::Hex(dice_.bits(), absl::kZeroPad16));
     if (field.type() == Field::TYPE_BYTES) return id.str();
     const bool has_peer = focus.login != nullptr && id.has_direct_member(focus.login->user);
     if (has_peer && dice_.chance(500'000)) return name_of(state_.accounts.at(id.other_than(focus.login->user)), field);
@@ -176,7 +180,7 @@ std::string Values::credential(const std::string& variable, const Focus& focus) 
 
 std::string Values::record(const std::string& variable, const Focus& focus) {
   const Account& user = *focus.user;
-  if (variable == "device") return absl::StrCat(dice_.roll(1, std::max<std::size_t>(user.logins.size(), 1)));
+  if (variable == "device") return absl::StrCat(user.logins.empty() ? 1 : any_of(dice_, user.logins).first);
   if (variable == "report") return recent_of(dice_, state_.reports).id();
   if (variable == "invitation") return recent_of(dice_, state_.invitations).token;
   if (variable == "invitation_id") return recent_of(dice_, state_.invitations).shown.id();

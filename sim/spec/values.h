@@ -13,11 +13,6 @@
 
 namespace chasqui::sim::spec {
 
-template <class Range>
-[[nodiscard]] auto& any_of(Dice& dice, Range& range) {
-  return *std::next(std::begin(range), static_cast<std::ptrdiff_t>(dice.roll(0, std::size(range) - 1)));
-}
-
 // What a request is about, so that its fields fit together.
 struct Focus {
   Login* login = nullptr;

@@ -11,25 +11,6 @@ namespace {
 constexpr std::uint32_t command_reader = UINT32_MAX;  // the other readers are processes
 constexpr const char* bucket_error = "the bucket has failed";
 
-// Returns an empty string if the operation changes nothing that a restore reads.
-std::string describe_write(const backup::Operation& operation) {
-  if (const auto* put = std::get_if<backup::PutObject>(&operation)) return "writes " + put->path;
-  if (const auto* put = std::get_if<backup::PutSnapshot>(&operation))
-    return absl::StrCat("writes a snapshot of shard=", put->shard.value(), " to backup ", put->backup);
-  if (const auto* prune = std::get_if<backup::PruneBackups>(&operation))
-    return absl::StrCat("prunes the backups below ", prune->oldest);
-  const auto* bundle = std::get_if<backup::PutBundle>(&operation);
-  if (bundle == nullptr) return {};
-  std::string text = "writes " + bundle->path;
-  for (const auto& extent : bundle->table.extents()) {
-    absl::StrAppend(&text, " [shard=", extent.shard(), extent.is_gap() ? " gap " : " entries ", extent.first(), "-",
-                    extent.last(), "]");
-  }
-  for (const auto& extent : bundle->table.early_extents())
-    absl::StrAppend(&text, " [shard=", extent.shard(), " early ", extent.first(), "-", extent.last(), "]");
-  return text;
-}
-
 }  // namespace
 
 // No reader could tell a loss from the same false response in two consecutive passes, so the pass after a blink is
@@ -152,7 +133,7 @@ backup::Result Archives::read_log(const backup::ReadLog& read) const {
 
 backup::Result Archives::perform_on(testing::MemoryDestination& target, std::uint32_t process,
                                     backup::Operation& operation) {
-  if (const std::string write = tracing() ? describe_write(operation) : ""; !write.empty())
+  if (const std::string write = tracing() ? testing::describe_write(operation) : ""; !write.empty())
     trace(absl::StrCat("the archiver of process ", process, " ", write));
   if (std::optional<backup::Result> result = target.perform(operation)) return *std::move(result);
   if (!target.marker) return {absl::UnavailableError("the history is gone")};

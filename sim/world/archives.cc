@@ -75,7 +75,6 @@ void Archives::started(const VirtualNode& node) {
   Process& process = processes_[number];
   ++process.life;
   process.archiver = std::make_unique<backup::Archiver>(settings_of(number));
-  world_.archive_audit.started(number, settings_of(number));
   process.floors = process.archiver->log_floors();
   later(number, second, [this, number] { request_round(number, true); });
 }
@@ -137,13 +136,11 @@ void Archives::follow_archiver(std::uint32_t number) {
   for (const backup::LaneId lane : {backup::LaneId::Archive, backup::LaneId::Snapshots}) {
     std::optional<backup::Operation> taken = process.archiver->take_operation(lane);
     if (!taken) continue;
-    world_.archive_audit.check_operation(number, lane, *taken, clock_of(number).wall);
     const Finish finish = [this, number, lane](backup::Result result) {
       Process& own = processes_.at(number);
       if (!result.replicas.empty()) own.confirmed = result.replicas;
       own.archiver->finish(clock_of(number), lane, std::move(result));
       if (lane == backup::LaneId::Archive && !own.archiver->is_archiving()) {
-        world_.archive_audit.check_round(number, *own.archiver, clock_of(number));
         const std::vector<ReplicaPosition> confirmed = std::exchange(own.confirmed, {});
         if (is_active(DestinationFault::BucketFails) && own.archiver->report().archive_error.ok())
           world_.recovery_points.check_text(confirmed);

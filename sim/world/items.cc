@@ -8,9 +8,6 @@ namespace chasqui::sim {
 namespace {
 
 // Paths between nodes.
-bool is_cut(ItemKind kind) {
-  return kind == ItemKind::Cut || kind == ItemKind::Isolate || kind == ItemKind::Split;
-}
 
 // A kill is told when the node was up.
 bool is_of_node(ItemKind kind) {
@@ -107,7 +104,8 @@ void Items::start(const Item& item) {
     case ItemKind::Api:
     case ItemKind::Grants:
     case ItemKind::Retention: return world_.http_api.start(item);
-    case ItemKind::Scenario: return run_scenario(course_, item);
+    case ItemKind::Scenario:
+    case ItemKind::BackupScenario: return run_scenario(course_, item);
     case ItemKind::OwnGroup:
 #define CHASQUI_SIM_TRICK(name, word, meaning) case ItemKind::name:
       CHASQUI_SIM_TRICKS(CHASQUI_SIM_TRICK)

@@ -6,7 +6,6 @@
 #pragma once
 
 #include "sim/world/account_calls.h"
-#include "sim/world/archive_audit.h"
 #include "sim/world/archives.h"
 #include "sim/world/asks.h"
 #include "sim/world/auditors.h"
@@ -77,7 +76,6 @@ struct Parts {
   Backups backups{course, *this};
   Continuation continuation{course, *this};
   Archives archives{course, *this};
-  ArchiveAudit archive_audit{course, *this};
   Verifications verifications{course, *this};
   RecoveryPoints recovery_points{course, *this};
 

@@ -40,8 +40,8 @@ void RareBranches::mark(std::string_view name) {
 bool RareBranches::maybe(std::string_view name) {
   if (plan_.knobs.maybe_ppm == 0 || healed()) return false;
   const std::uint64_t site = points::id_of(name);
-  // States in several parts are so few that one in 16 would be none.
-  if (name == "stream_lost" && !maybes_.contains(name)) {
+  // These are reached so seldom that one in 16 would be none.
+  if ((name == "stream_lost" || name == "account_created_after_check") && !maybes_.contains(name)) {
     maybes_.emplace(std::string(name), 0);
     return true;
   }

@@ -50,10 +50,7 @@ void RecoveryPoints::sample() {
                                                   2 * between_restores));
   // No listing shows damage. A verification would find it, and record it for the nodes too.
   if (has_hidden_damage(world_.archives.destination())) return;
-  check_point(survey());
-}
-
-void RecoveryPoints::check_point(const backup::Inventory& inventory) const {
+  const backup::Inventory inventory = survey();
   if (const auto time_ms = backup::recovery_point(inventory, true_time()).time_ms)
     restore(inventory, *time_ms, "a command");
 }
@@ -80,7 +77,6 @@ std::string RecoveryPoints::unsettled() const {
     return absl::StrCat("the recovery point of process ", process, " is held back by reason ",
                         static_cast<int>(lasting->reason), " in shard ", lasting->shard.value(), " ", lasting->detail);
   }
-  if (std::string lag = world_.archive_audit.unsettled(); !lag.empty()) return lag;
   return world_.verifications.unsettled();
 }
 
@@ -127,7 +123,6 @@ void RecoveryPoints::check_at_the_end() {
   for (std::size_t i = 0; i < earlier_points_checked && !earlier.empty(); ++i)
     restore(inventory, earlier[below(noise(Concern::Archives, 7, i), earlier.size())], "a node, earlier,");
   check_for_gaps(inventory);
-  world_.archive_audit.check_surveys();
 }
 
 // A replica may install a snapshot before the archive has reached it only if chat would otherwise wait.

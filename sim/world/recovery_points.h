@@ -22,8 +22,6 @@ class RecoveryPoints : public Part {
   // After a successful round during an outage of the bucket, with the positions that the round has confirmed.
   void check_text(const std::vector<ReplicaPosition>& replicas) const;
   void check_at_the_end();
-  // Restores to the recovery point that a command would report.
-  void check_point(const backup::Inventory& inventory) const;
 
  private:
   [[nodiscard]] backup::Inventory survey() const;

@@ -19,7 +19,8 @@ void run_scenario(Course& course, const Item& item) {
 
   const points::Muted without_faults;
   const std::uint64_t few = std::exchange(points::few, 0);
-  const spec::Outcome outcome = spec::run(scenario);
+  const spec::Outcome outcome =
+      item.kind == ItemKind::BackupScenario ? spec::archive::run(scenario) : spec::run(scenario);
   points::few = few;
 
   std::string record = absl::StrCat("scenario ", outcome.hash);

@@ -10,8 +10,15 @@
 namespace chasqui::sim::spec {
 namespace {
 
+// A withheld message counts as news for a deleted chat once the index has heard of it, which may be early.
+bool has_certain_state(const State& state, const ConversationId& id, const Chat& chat) {
+  const Seq deleted(chat.settings.deleted_seq());
+  return id.is_group() || !deleted || chat.head == deleted || chat.head == state.model.head(id);
+}
+
 Chat& listed_chat(Step& step, const ConversationId& id) {
   step.stop_if(!step.caller().chats.contains(id), client::NOT_FOUND);
+  step.assume(has_certain_state(step.state, id, step.caller().chats[id]));
   return step.caller().chats[id];
 }
 
@@ -39,8 +46,7 @@ void describe_settings(const Step& step, const ConversationId& id, api::ChatSett
   *out.mutable_starred() = settings.starred();
   out.set_is_deleted(settings.deleted_seq() != 0);
   for (Seq seq(settings.deleted_seq() + 1); out.is_deleted() && seq <= chat.head; seq = seq.next())
-    out.set_is_deleted(!is_message(*step.state.model.event(id, seq)) ||
-                       (!id.is_group() && !is_visible(step.state, id, seq, step.caller_id())));
+    out.set_is_deleted(!is_message(*step.state.model.event(id, seq)));
 }
 
 void describe_hidden(const Step& step, const ConversationId& id, client::ServerFrame& expected) {
@@ -111,13 +117,14 @@ void describe_group_entry(const Step& step, const ConversationId& id, const Chat
     out.set_join_request_count(static_cast<std::uint32_t>(group.join_requests().size()));
   if (!chat.is_invitation) return;
   out.mutable_invitation()->set_title(title);
-  out.mutable_invitation()->mutable_invited_by()->set_id(group.grants().sender_of(step.caller_id()).value());
+  out.mutable_invitation()->mutable_invited_by()->set_id(inviter_of(step.state, step.caller(), id).value());
 }
 
 }  // namespace
 
 void http::list_conversations(Step& step, const api::ListConversationsRequest& request,
                               api::ConversationPage& expected) {
+  for (const auto& [id, chat] : step.caller().chats) step.assume(has_certain_state(step.state, id, chat));
   step.accept();
   const Account& caller = step.caller();
   for (const auto& [id, chat] : caller.chats) {
@@ -211,6 +218,8 @@ void frames::hide(Step& step, const client::ClientFrame& frame, client::ServerFr
   step.refuse_if(range.first_seq() > range.last_seq(), client::INVALID_ARGUMENT);
   step.refuse_if(!id.may_have_member(step.caller_id()), client::PERMISSION_DENIED);
   Chat& chat = listed_chat(step, id);
+  // The index may know of an event that was withheld from the user.
+  step.assume(id.is_group() || Seq(range.last_seq()) <= chat.head || Seq(range.last_seq()) > step.state.model.head(id));
   step.refuse_if(Seq(range.last_seq()) > std::max(chat.head, step.state.model.marks(id, step.caller_id()).read),
                  client::NOT_FOUND);
   step.accept();

@@ -50,7 +50,7 @@ client::GroupPreview preview_of(Step& step, const ConversationId& id, const std:
   client::GroupPreview preview;
   preview.set_title(step.state.conversations[id].title);
   if (secret.empty()) {
-    preview.set_invited_by(group->grants().sender_of(caller).value());
+    preview.set_invited_by(inviter_of(step.state, step.caller(), id).value());
     return preview;
   }
   preview.set_member_count(static_cast<std::uint32_t>(group->size()));
@@ -64,8 +64,7 @@ void decline(Step& step, const ConversationId& id) {
   Account& caller = step.caller();
   step.refuse_if(!caller.chats.contains(id) || caller.chats[id].invited <= caller.chats[id].head, client::NOT_FOUND);
   step.accept();
-  if (std::exchange(caller.chats[id].is_invitation, false))
-    caller.declined.insert(step.state.model.group(id)->grants().sender_of(caller.id));
+  if (std::exchange(caller.chats[id].is_invitation, false)) caller.declined.insert(inviter_of(step.state, caller, id));
 }
 
 }  // namespace
@@ -77,6 +76,7 @@ void http::create_group(Step& step, const api::CreateGroupRequest& request, api:
   create.set_description(request.description());
   add_named(step, request.members(), *create.mutable_members());
   drop_if(*create.mutable_members(), [&](std::uint64_t user) { return UserId(user) == step.caller_id(); });
+  check_quotas(step, {ConversationId::group(step.caller_id(), 0), step.caller_id(), payload});
   step.accept();
   send_over_http(step, conversation_in(step, step.actual(expected).conversation()), payload, expected);
 }

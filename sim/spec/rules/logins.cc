@@ -133,7 +133,7 @@ void http::reset_password(Step& step, const api::ResetPasswordRequest& request, 
   check_new_password(step, request.password());
   step.accept();
   const std::string& issuer = account->reset_link.issuer.shown.handle();
-  if (!account->password.empty() || !account->logins.empty()) {
+  if (!account->password.empty() || account->last_login != 0) {
     account->shown.set_password_reset_ms(step.state.now_ms);
     issuer.empty() ? account->shown.clear_password_reset_by() : account->shown.set_password_reset_by(issuer);
   }

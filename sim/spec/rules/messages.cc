@@ -202,11 +202,14 @@ void frames::watch(Step& step, const client::ClientFrame& frame, client::ServerF
     const Account& watched = step.state.accounts.at(UserId(user));
     client::Presence& presence = *expected.mutable_presences()->add_presences();
     presence.set_user(user);
-    if (step.caller().blocks(watched.id) ||
-        !is_in_audience(step.state, watched, watched.privacy.presence(), step.caller_id()))
-      continue;
-    presence.set_is_online(std::ranges::any_of(
-        watched.logins, [](const auto& one) { return one.second.is_connected && !one.second.is_link; }));
+    if (!shows_presence(step.state, watched, step.caller())) continue;
+    presence.set_is_online(watched.is_online());
+    for (const client::Presence& actual : step.actual(expected).presences().presences()) {
+      const bool has_left =
+          actual.user() == user && !presence.is_online() && watched.left_ms > step.state.restarted_ms + 80'000;
+      require(!has_left || actual.last_seen_ms() > watched.left_ms - 60'000,
+              "a user was last seen before their session ended");
+    }
     if (!presence.is_online() || watched.id == step.caller_id()) continue;
     bool is_over = false;
     for (const auto& [id, chat] : step.caller().chats) {
