@@ -25,13 +25,21 @@ UserId user_beside_handle(Call& call, const std::string& handle) {
   }
 }
 
+// Gives a concurrent sign-up time to finish. Its account can still be created just after this check.
+Task<bool> gets_account_soon(Call& call, UserId holder) {
+  if (!holder || is_in_first_cell(holder, call.shards())) co_return bool{holder};
+  if (CHASQUI_MAYBE("account_created_after_check")) co_return false;
+  const bool has_account = co_await has_had_account(call, holder);
+  if (has_account) co_return true;
+  co_await call.sleep(reservation_grace_ms);
+  const bool has_finished = co_await has_had_account(call, holder);
+  co_return has_finished;
+}
+
 // Returns false if the holder's account exists after all. Otherwise it can never be created.
 Task<bool> cancel_reservation(Call& call, UserId holder) {
   CHASQUI_ASSERT(!is_in_first_cell(holder, call.shards()),
                  "an account of cell 0 is created together with its username");
-  co_await call.sleep(reservation_grace_ms);
-  const bool has_finished = co_await has_had_account(call, holder);
-  if (has_finished) co_return false;
   CHASQUI_MARK("reservation_cancelled");
   records::Record record;
   record.set_marker(true);
@@ -49,8 +57,7 @@ state::Cell cell_for_new_account(Call& call) {
     if (wire::is_open(cell)) open.push_back(&cell);
   }
   const auto is_remote = [&](const state::Cell* cell) { return cell->region() != call.context.region; };
-  if (!std::ranges::all_of(open, is_remote) && !CHASQUI_CANARY("sign_up_ignores_region"))
-    std::erase_if(open, is_remote);
+  if (!std::ranges::all_of(open, is_remote)) std::erase_if(open, is_remote);
   if (open.size() < 2) return open.empty() ? call.cells().all().front() : *open.front();
   std::uint64_t shards = 0;
   for (const state::Cell* cell : open) shards += cell->shards();
@@ -98,10 +105,9 @@ Task<UserId> claim_handle(Call& call, const std::string& handle, UserId user) {
   for (int round = 0; round < handle_rounds_max; ++round) {
     const UserId holder = co_await holder_of_handle(call, handle);
     if (holder == wanted) co_return UserId();
-    const bool is_taken = co_await has_had_account(call, holder);
+    const bool is_taken = co_await gets_account_soon(call, holder);
     if (is_taken) co_return holder;
     if (holder) {
-      if (CHASQUI_CANARY("reservation_blocks_handle")) break;
       const bool is_cancelled = co_await cancel_reservation(call, holder);
       if (!is_cancelled) co_return holder;
     }

@@ -26,7 +26,17 @@ constexpr int by_crash = 100;  // an assertion, a signal; that is I28's
 // A child says it by its exit code, above those that a library may choose.
 constexpr int told = 128;
 
-PlanOverrides where_it_shows(const Canary& canary, PlanOverrides overrides) {
+// Most bugs show as well in a small plan, which costs far less.
+bool has_small_plan(const Canary& canary, std::uint64_t seed) {
+  return canary.plans == "scenario" || (seed % 4 != 0 && canary.plans != "regions");
+}
+
+PlanOverrides where_it_shows(const Canary& canary, std::uint64_t seed, PlanOverrides overrides) {
+  if (has_small_plan(canary, seed)) {
+    overrides.devices = 12;
+    overrides.seconds = 40;
+    if (canary.plans.empty() || canary.plans == "push" || canary.plans == "scenario") overrides.nodes = 1;
+  }
   if ((canary.plans == "cluster" || canary.plans == "archive") && !overrides.nodes) {
     overrides.nodes = 3;
     overrides.nodes_most = 5;
@@ -37,12 +47,22 @@ PlanOverrides where_it_shows(const Canary& canary, PlanOverrides overrides) {
   return overrides;
 }
 
+// The flags of `run` for the same plan.
+std::string flags_of(const Canary& canary, std::uint64_t seed) {
+  const std::string size = has_small_plan(canary, seed) ? " --devices 12 --seconds 40" : "";
+  if (canary.plans == "cluster" || canary.plans == "archive") return " --nodes 3..5" + size;
+  if (canary.plans == "changing" || canary.plans == "cells") return " --" + std::string(canary.plans) + size;
+  if (canary.plans == "regions") return " --isolated-regions";
+  return size.empty() ? "" : " --nodes 1" + size;
+}
+
 // Most plans have no subscribers, and I51 does not require delivery after a clock jump.
 bool can_show(const Canary& canary, std::uint64_t seed, const PlanOverrides& overrides) {
-  if (canary.plans != "push" && canary.plans != "archive") return true;
+  if (canary.plans != "push" && canary.plans != "archive" && canary.plans != "scenario") return true;
   const Plan plan = draw_plan(seed, overrides);
   if (canary.plans == "archive") return plan.knobs.archive_ms != 0;
   const auto has = [&](ItemKind kind) { return std::ranges::count(plan.items, kind, &Item::kind) > 0; };
+  if (canary.plans == "scenario") return has(ItemKind::Scenario);
   return has(ItemKind::Push) && !has(ItemKind::WallJump);
 }
 
@@ -84,21 +104,23 @@ int run_seed(const Canary& canary, std::uint64_t seed, const PlanOverrides& over
 
 // In a process of its own: its children's CPU time is the canary's.
 [[noreturn]] void hunt(const Canary& canary, const Options& options) {
-  const PlanOverrides overrides = where_it_shows(canary, options.overrides);
   int found = nobody;
   std::uint64_t seed = options.first_seed;
   std::uint64_t runs = 0;
   for (; runs < options.seeds_max; ++seed) {
     ++runs;
+    const PlanOverrides overrides = where_it_shows(canary, seed, options.overrides);
     if (!can_show(canary, seed, overrides)) continue;
     found = run_seed(canary, seed, overrides);
     if (found == by_crash && std::find(canary.trips.begin(), canary.trips.end(), 28) == canary.trips.end()) {
       std::printf("%2d %-22s seed %llu: the run crashed, and that is not what it should trip\n", canary.number,
                   std::string(canary.name).c_str(), static_cast<unsigned long long>(seed));
+      found = nobody;
     } else if (found != nobody) {
       break;
     }
   }
+  if (found == nobody) seed = options.first_seed;
   struct rusage used{};
   ::getrusage(RUSAGE_CHILDREN, &used);
   const double cpu = static_cast<double>(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
@@ -109,13 +131,7 @@ int run_seed(const Canary& canary, std::uint64_t seed, const PlanOverrides& over
                                                : std::string("NOT FOUND");
   std::printf("%2d %-22s %-9s %5llu seeds %8.1f s of CPU  chasqui-sim run --seed %llu%s --canary %s\n", canary.number,
               std::string(canary.name).c_str(), what.c_str(), static_cast<unsigned long long>(runs), cpu,
-              static_cast<unsigned long long>(found == nobody ? options.first_seed : seed),
-              canary.plans == "cluster" || canary.plans == "archive" ? " --nodes 3..5"
-              : canary.plans == "changing"                           ? " --changing"
-              : canary.plans == "cells"                              ? " --cells"
-              : canary.plans == "regions"                            ? " --isolated-regions"
-                                                                     : "",
-              std::string(canary.name).c_str());
+              static_cast<unsigned long long>(seed), flags_of(canary, seed).c_str(), std::string(canary.name).c_str());
   std::fflush(stdout);
   ::_exit(found == nobody ? 1 : 0);
 }

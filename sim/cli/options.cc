@@ -164,7 +164,7 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
   hunt->add_option("names", options.names, "Names of the injected bugs to test (default: all)");
   hunt->add_option("--seed", options.first_seed, "First seed to try (default: 1)");
   hunt->add_option("--seeds-max", options.seeds_max,
-                   "Number of seeds to try before a bug is reported as not found (default: 300)");
+                   "Number of seeds to try before a bug is reported as not found (default: 1000)");
   hunt->add_option("--some", options.some, "Test only this many bugs, selected by --from-text");
   hunt->add_option("--from-text", options.from_text,
                    "Text, such as a commit hash, that seeds the selection for --some");

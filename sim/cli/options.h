@@ -36,7 +36,7 @@ struct Options {
   std::vector<std::string> names;  // of canaries: these; empty: all
   std::uint32_t some = 0;          // of canaries: so many, drawn from `from_text`; 0: all
   std::string from_text;
-  std::uint64_t seeds_max = 300;     // of canaries: then it is not found
+  std::uint64_t seeds_max = 1'000;   // of canaries: then it is not found
   std::string file;                  // of replay, and of those that explain a plan; empty: the seed's
   std::string out;                   // of shrink
   std::string config;                // of run and plan: an operator's own cluster; empty: none
