@@ -98,7 +98,7 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev mutants", description=__doc__)
     parser.add_argument("paths", nargs="*", metavar="PATH", help="a folder or file of core/, FILE:LINE, or a mutant (default: core)")
     parser.add_argument("--changed", nargs="?", const="HEAD", metavar="COMMIT", help="only lines changed since COMMIT (default: HEAD)")
-    parser.add_argument("--sample", type=count, metavar="N", help="mutants for each folder (default: 150, divided among the folders)")
+    parser.add_argument("--sample", type=count, metavar="N", help="mutants for each folder (default: 150 in all, or 60 with --changed)")
     parser.add_argument("--salt", default="", help="any text, to draw another sample")
     parser.add_argument("--first-seed", type=count, default=9001, metavar="N", help="the first simulator seed (default: 9001)")
     parser.add_argument("--seeds", type=count, default=300, metavar="N", help="seeds to run without a mutant (default: 300)")
@@ -147,7 +147,7 @@ def main() -> int:
     seeds = profile("seeds", programs.simulations(arguments.first_seed, arguments.seeds), failures)
     suites = profile("test suites", programs.test_suites() if arguments.unit_tests else [], failures)
     mutants = {site: Mutant.at(site, seeds) for some in by_folder.values() for site in some}
-    per_folder = 150 // len(by_folder) if arguments.sample is None else arguments.sample
+    per_folder = (60 if changed else 150) // len(by_folder) if arguments.sample is None else arguments.sample
     drawn = [mutants[site] for some in by_folder.values() for site in sorted(sites.sample(some, arguments.salt, per_folder))]
     in_parallel("mutants", lambda mutant: mutant.test(seeds, arguments.tries, suites), drawn)
 
