@@ -216,6 +216,8 @@ Request Generator::build(const Operation& operation, const Focus& focus) {
   if (operation.route == nullptr) {
     request.body = std::make_shared<client::ClientFrame>();
     values_.fill(*request.body->GetReflection()->MutableMessage(request.body.get(), operation.frame_field), focus);
+    if (operation.name == "ws.send" && dice_.chance(10'000))
+      values_.create_old_group(focus.login->user, *static_cast<client::ClientFrame&>(*request.body).mutable_send());
     return request;
   }
   request.body.reset(operation.route->request->New());

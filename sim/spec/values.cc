@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "core/api/field_limits.h"
 #include "core/base/check.h"
+#include "core/shard/records.h"
 #include "sim/spec/accounts.h"
 #include "sim/spec/value_table.h"
 
@@ -126,10 +127,6 @@ std::string Values::name_of(const Account& user, const Field& field) {
 std::string Values::expand(const std::string& variable, const Focus& focus, const Field& field) {
   const ConversationId& id = focus.conversation;
   if (variable == "conversation") {
-    // Before cells, every bit of a group's ID was random. No such group exists here, but it must be looked for in cell
-    // 0.
-    if (id.is_group() && field.type() != Field::TYPE_BYTES && dice_.chance(10'000))
-      return absl::StrCat(absl::Hex(dice_.bits() | 1ULL << 63), absl::Hex(dice_.bits(), absl::kZeroPad16));
     if (field.type() == Field::TYPE_BYTES) return id.str();
     const bool has_peer = focus.login != nullptr && id.has_direct_member(focus.login->user);
     if (has_peer && dice_.chance(500'000)) return name_of(state_.accounts.at(id.other_than(focus.login->user)), field);
@@ -198,6 +195,15 @@ std::string Values::record(const std::string& variable, const Focus& focus) {
   if (user.logins.empty() || dice_.chance(600'000)) return grant_id(any_of(dice_, kinds), user.id, 0);
   const Login& login = any_of(dice_, user.logins).second;
   return grant_id(login.push ? api::Grant::PUSH_SUBSCRIPTION : login.kind(), user.id, login.id);
+}
+
+// The ID is built here, and not by the code that routes it.
+void Values::create_old_group(UserId creator, client::Send& send) {
+  const std::string first = shard::big_endian_64(dice_.bits() | std::uint64_t{1} << 63);
+  send.Clear();
+  send.set_conversation(first + hash_of("group" + first + shard::big_endian_64(creator.value())).substr(0, 8));
+  send.set_outbox_seq(1);
+  send.set_payload(encoded_payload("change {create {title: 'Team'}}"));
 }
 
 bool Values::exceed_a_limit(Message& message) {

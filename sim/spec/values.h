@@ -29,6 +29,8 @@ class Values {
   void fill(Message& message, const Focus& focus);
   // Moves one field just outside the limits of core/api/field_limits.cc. Returns false if the message has no limit.
   bool exceed_a_limit(Message& message);
+  // Before cells, a client could choose every bit of the first half of a group's ID.
+  void create_old_group(UserId creator, client::Send& send);
 
  private:
   struct Pool {

@@ -102,8 +102,10 @@ class BackupRunner {
   void harm_objects() {
     if (dice_.chance(200'000)) cluster_.destination.marker.reset();
     for (std::uint64_t left = dice_.log_roll(1, 6); left > 0 && cluster_.destination.list("catalog/").size() > 1;
-         --left)
-      harm(choose_object(cluster_.destination, dice_), dice_.chance(500'000));
+         --left) {
+      const std::string path = choose_object(cluster_.destination, dice_);
+      harm(path, dice_.chance(500'000));
+    }
     timeline_.uninformed_until_ms = INT64_MAX;
     needs_operator_ = true;
   }
