@@ -30,5 +30,6 @@ proto_library(node_report_proto node_report)
 proto_library(identity_proto identity)
 foreach(name api backup restore node_report identity)
   target_link_libraries(${name}_proto PUBLIC proto)
-  chasqui_cold(${name}_proto)
 endforeach()
+chasqui_cold(api_proto restore_proto node_report_proto identity_proto)
+chasqui_warm(backup_proto)  # as for core_backup
