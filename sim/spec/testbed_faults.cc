@@ -1,6 +1,7 @@
 // The part of Testbed that disturbs the cluster between two requests. A single fault has an exact outcome too.
 #include "core/restore/restore.h"
 #include "core/testing/restored_nodes.h"
+#include "sim/spec/reading.h"
 #include "sim/spec/testbed.h"
 
 namespace chasqui::sim::spec {
@@ -129,6 +130,12 @@ void Testbed::restart(bool all_nodes) {
 }
 
 void Testbed::restore() {
+  // A restore drops the invitations of blocked senders, and may revive older ones instead. I43 checks that.
+  for (const auto& [user, account] : state_.accounts) {
+    for (const auto& [id, chat] : account.chats) {
+      if (chat.invited > chat.head && account.blocks(inviter_of(state_, account, id))) return;
+    }
+  }
   while (!sessions_.empty()) disconnect(sessions_.begin()->first);
   allow_repairs();
   const wire::Cells cells = cluster_.placement(1).cells();
