@@ -14,6 +14,10 @@ void Monitor::check_extent(const backup::format::BundleTable::Extent& extent, co
       absl::StrCat("the entries ", extent.first(), "-", extent.last(), " of shard ", extent.shard());
   require(log.leader == node_ || !is_steady(), name, " come from a follower");
   // In the first layout, a node learns of another's segments some rounds later.
+  if (cluster_.level < levels::archive_bundles && extent.first() <= timeline_.written[shard] &&
+      cluster_.processes.size() > 1)
+    timeline_.uninformed_until_ms =
+        std::max(timeline_.uninformed_until_ms, now_ms() + (std::ssize(cluster_.logs) + 1) * interval_ms);
   if ((is_early || extent.first() <= timeline_.written[shard]) && is_informed() && timeline_.harmed_ms == 0 &&
       cluster_.level >= levels::archive_bundles) {
     const Contents contents(cluster_);
