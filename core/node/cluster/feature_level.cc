@@ -105,9 +105,9 @@ void FeatureLevel::told(NodeId from, const peer::Levels& levels, Outputs& out) {
 }
 
 void FeatureLevel::is_agreed(std::uint32_t level, Outputs& out) {
-  if (!neighbours_.is_large() || level <= level_heard_) return;
-  level_heard_ = level;
   neighbours_.level_agreed(level);
+  if (level <= level_heard_) return;
+  level_heard_ = level;
   close_store(level, out);  // a new one, or one whose level this life does not know
   agree();
 }
@@ -140,7 +140,8 @@ void FeatureLevel::process_is_rebuilt(NodeId node) {
 }
 
 void FeatureLevel::agree() {
-  const std::uint32_t agreed = neighbours_.is_large() ? std::min(store_level_, level_heard_) : of_all_stores();
+  std::uint32_t agreed = std::min(store_level_, level_heard_);
+  if (!neighbours_.is_large()) agreed = std::max(agreed, of_all_stores());
   if (agreed <= level_agreed_) return;
   level_agreed_ = agreed;
   for (const Shard* shard : shards_.held()) {
@@ -178,8 +179,7 @@ void FeatureLevel::see(Shard& shard, Outputs& out) {
   if (level <= level_in_force_) return;
   level_in_force_ = level;
   out.push_back(RefuseOlder{level, RefuseOlder::At::Links});
-  is_confirmed(level, out);  // in an earlier life, and other shards may still lack it
-  is_agreed(level, out);
+  is_agreed(level, out);  // Perhaps before a restart, and other shards may still lack it.
 }
 
 bool FeatureLevel::is_older(NodeId peer) const {

@@ -93,7 +93,7 @@ class FeatureLevel {
   std::uint32_t store_level_ = levels::first;  // our own store likewise
   std::uint32_t store_level_asked_ = levels::first;
   std::uint32_t level_agreed_ = levels::first;    // no node can run below it
-  std::uint32_t level_heard_ = levels::first;     // likewise, in a large cluster, whatever our own store refuses
+  std::uint32_t level_heard_ = levels::first;     // likewise, as a peer or a shard proves
   std::uint32_t level_in_force_ = levels::first;  // the highest of the shards here
 };
 

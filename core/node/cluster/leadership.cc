@@ -121,9 +121,9 @@ void Leadership::tell_clock(Now now, NodeId only) {
     for (const NodeId lost : feature_level_.lost()) clock.add_lost(lost.value());
     const bool is_told = !CHASQUI_CANARY("level_for_newcomers") || !has_reached(now, node, seconds(5));
     if (feature_level_.of_store() > levels::first && is_told) clock.set_store_level(feature_level_.of_store());
+    clock.set_level_agreed(feature_level_.agreed());
     if (!neighbours_.is_large()) continue;
     clock.set_news_number(news_.number());
-    clock.set_level_agreed(feature_level_.agreed());
     clock.set_older_met(neighbours_.was_older_met());
     clock.set_cut_off(static_cast<std::uint32_t>(missed_by(node)));
   }

@@ -106,6 +106,26 @@ TEST(FeatureLevel, old_and_new_nodes_apply_alike_until_the_last_one_is_upgraded)
   t.expect_alike();
 }
 
+TEST(FeatureLevel, a_shard_that_missed_the_rise_catches_up_while_a_node_is_down) {
+  Nodes world(3, {6}, Limits{}, {new_level, new_level, old_level});
+  const ShardId late(5);
+  world.mute(late, true);
+  for (std::size_t node = 1; node <= 3; ++node) {
+    world.kill(node);
+    ASSERT_TRUE(world.restart_as(node, new_level));
+  }
+  world.run_for(seconds(10));
+  ASSERT_EQ(level_of(world.store(1), ShardId(0)), new_level);
+  ASSERT_EQ(level_of(world.store(1), late), old_level);
+
+  for (std::size_t node = 1; node <= 3; ++node) world.kill(node);
+  world.mute(late, false);
+  world.restart(1);
+  world.restart(2);
+  world.run_for(seconds(10));
+  EXPECT_EQ(level_of(world.store(1), late), new_level);
+}
+
 TEST(FeatureLevel, where_upgrades_are_confirmed_one_can_go_back_until_an_operator_says_so_at_any_node) {
   for (const std::size_t count : {1U, 3U, 10U}) {
     Nodes world(count, {static_cast<std::uint32_t>(count)}, Limits{}, {}, true);
