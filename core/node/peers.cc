@@ -83,7 +83,7 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
     case peer::PeerFrame::kVerifyRequest: return verifications_.requested(now, in.from, frame.verify_request(), out);
     case peer::PeerFrame::kVerifyResponse: return verifications_.responded(now, in.from, frame.verify_response());
     case peer::PeerFrame::kSnapshotPull:
-      if (frame.snapshot_pull().rejected()) scrub_.request(now, ShardId(frame.snapshot_pull().shard()), true);
+      if (frame.snapshot_pull().rejected()) scrub_.copy_rejected(now, ShardId(frame.snapshot_pull().shard()), in.from);
       [[fallthrough]];
     case peer::PeerFrame::kSnapshotChunk:
     case peer::PeerFrame::kSnapshotRefusal: return state_transfer_.frame(now, in.from, frame, out);

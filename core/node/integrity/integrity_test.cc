@@ -88,9 +88,10 @@ TEST_F(Integrity, a_copy_that_skips_a_row_is_rejected_and_taken_from_another_rep
     if (node == source) std::erase_if(read.result.rows, [&](const Row& row) { return row.key == third; });
   };
   world.restart(3);
-  world.run_for(seconds(30));
+  world.run_for(seconds(5));
   EXPECT_GT(world.count_notes(3, NoteKind::CopyRejected), 0U);
-  EXPECT_EQ(world.count_notes(source, NoteKind::ReplicaDamaged), 1U);
+  EXPECT_EQ(world.count_notes(source, NoteKind::ReplicaDamaged), 1U) << "the scrub does not wait for node 3";
+  world.run_for(seconds(25));
   EXPECT_TRUE(shard::is_complete_copy(scan(rows(3))));
   EXPECT_TRUE(rows(3).contains(keys::event(shard, both, Seq(sent))));
 }

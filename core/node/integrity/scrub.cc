@@ -148,7 +148,7 @@ void Scrub::frame(Now now, NodeId from, const peer::ScrubFrame& frame) {
   Voter& voter = known->second;
   if (is_new || frame.bytes_scanned() > voter.bytes) voter.progress_at = now.mono;
   voter.bytes = frame.bytes_scanned();
-  voter.has_missed = frame.missed();
+  voter.has_missed = voter.has_missed || frame.missed();
   if (frame.has_scan()) voter.scan = frame.scan();
   reschedule(now);
 }
@@ -241,8 +241,14 @@ void Scrub::propose(Now now, Shard& shard, log::Scrub scrub) {
   states_.at(shard.id).is_proposed = !node_.enqueue(shard, command, done, now, MonoTime::never(), false);
 }
 
-void Scrub::request(Now now, ShardId shard, bool is_urgent) {
+// The receiver cannot reach the index of a running scrub without a copy, so the verdict must not wait for its scan.
+void Scrub::copy_rejected(Now now, ShardId shard, NodeId receiver) {
   if (shards_.led(shard) == nullptr) return;
+  if (scans_.find(shard) != nullptr) state_of(now, shard).voters[receiver].has_missed = true;
+  request(now, shard, true);
+}
+
+void Scrub::request(Now now, ShardId shard, bool is_urgent) {
   State& state = state_of(now, shard);
   state.is_requested = true;
   state.is_urgent = state.is_urgent || is_urgent;

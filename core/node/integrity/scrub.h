@@ -46,8 +46,8 @@ class Scrub {
   void move(Now now, Outputs& out);  // in each step
   [[nodiscard]] MonoTime next_deadline() const { return earlier(due_, scans_.next_deadline()); }
 
-  // Starts a scrub soon, if this node leads the shard.
-  void request(Now now, ShardId shard, bool is_urgent);
+  // Starts an urgent scrub, if this node leads the shard.
+  void copy_rejected(Now now, ShardId shard, NodeId receiver);
   // For a shard that is led here: fills in the result of a scrub that is new enough, or starts one.
   void serve(Now now, Shard& shard, const peer::VerifyRequest& request, peer::VerifyResponse& response);
   void report(Now now, NodeWatch& watch) const;
@@ -73,6 +73,7 @@ class Scrub {
 
   State& state_of(Now now, ShardId shard);
   void ended(Shard& shard, const log::ScrubResult& result, Now now, Outputs& out);
+  void request(Now now, ShardId shard, bool is_urgent);
   void schedule(Now now);
   [[nodiscard]] MonoTime background_due(Now now, const Shard& shard, const State& state) const;
   void collect(Now now, Shard& shard, const ShardScans::Scan& own);
