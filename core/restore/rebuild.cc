@@ -195,10 +195,7 @@ void cut_hidden(Editor& editor, UserId user, const ConversationId& id, std::uint
   chat.settings.set_deleted_seq(std::min(chat.settings.deleted_seq(), kept));
   wire::remove_seqs(*chat.settings.mutable_starred(), [&](std::uint64_t seq) { return seq > kept; });
   state::Hidden hidden = chat.encode();
-  // A chat without events stays in the index if the user has accepted or blocked the other.
-  const bool is_listed =
-      kept > 0 || (!id.is_group() && stance_of(editor.state(), user, id.other_than(user)) != state::NOTHING_SAID);
-  !is_listed || hidden.ByteSizeLong() == 0 ? editor.remove(key) : editor.put(key, std::move(hidden));
+  hidden.ByteSizeLong() == 0 ? editor.remove(key) : editor.put(key, std::move(hidden));
 }
 
 void send_stance(Reconciliation& own, UserId user, const ConversationId& id) {

@@ -79,8 +79,13 @@ void Reconciliation::index_conversations() {
 // All unused reservations have been released, so the accounts can claim their usernames.
 void Reconciliation::complete_users() {
   state().for_each(false, [&](const keys::Parsed& key, const Row& row) {
-    if (key.kind == Index && State::decode<state::Index>(row.value).version() < editor_.first_index())
-      editor_.remove(row.key);
+    // Devices find a chat's settings through its index entry, so the two are removed together.
+    if (key.kind == Index || key.kind == Hidden) {
+      const auto entry = key.kind == Index
+                             ? State::decode<state::Index>(row.value)
+                             : state().get<state::Index>(keys::index(key.shard, key.user, key.conversation));
+      if (!entry || entry->version() < editor_.first_index()) editor_.remove(row.key);
+    }
     if (key.kind != Account) return;
     auto account = State::decode<state::Account>(row.value);
     if (cell_of(key.shard, state().shards)) claim_handle(*this, account.handle(), key.user);

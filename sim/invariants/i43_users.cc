@@ -114,11 +114,7 @@ void Restores::check_chat(const Key& key) {
     return shard::ChatRow::of(&row);
   };
   const std::uint64_t kept = restore_point(key.conversation);
-  const bool has_stance =
-      !key.conversation.is_group() &&
-      row_in<state::Gate>(fact_.restored, keys::gate(key.shard, key.user, key.conversation.other_than(key.user)))
-              .stance() != state::NOTHING_SAID;
-  if (kept == 0 && !has_stance)
+  if (!fact_.restored->get(keys::index(key.shard, key.user, key.conversation)))
     return expect(!fact_.restored->get(key.bytes), key.bytes, "a lost conversation has chat settings");
   const shard::ChatRow source = chat_in(fact_.skips_deletions ? fact_.captured : newest(key.shard));
   const shard::ChatRow restored = chat_in(fact_.restored);
