@@ -77,7 +77,9 @@ Job SnapshotKeeper::run() {
   // Another process's finding is checked before it leads to a whole new backup.
   const std::string record = round_->inventory.damage.SerializeAsString();
   const bool has_new_finding = !record.empty() && record != checked_record_;
-  if (has_new_finding || identity_of(backup) != checked_backup_ || lane_.now().mono >= verify_at_)
+  // A verification may have met a hole that another node has filled since, or its marker may be lost.
+  const bool needs_retry = !backup.is_verified && !broken_since_ && lane_.now().mono >= retry_at_;
+  if (has_new_finding || needs_retry || identity_of(backup) != checked_backup_ || lane_.now().mono >= verify_at_)
     CHASQUI_AWAIT_JOB(verify_and_prune(backup));
   CHASQUI_AWAIT_JOB(files_.update(lane_));
   if (files_.take_loss()) verify_at_ = lane_.now().mono;
@@ -224,6 +226,9 @@ Job SnapshotKeeper::verify_and_prune(Backup backup) {
     if (!pruned.status.ok() && !absl::IsDataLoss(pruned.status)) co_return pruned.status;
     verdict = pruned.status;  // the oldest backup to keep is damaged; a later one takes its place
   }
+  const bool has_failed_again = !found.fatal.empty() && identity_of(backup) == checked_backup_;
+  retry_delay_ = has_failed_again ? std::min(Duration{2 * retry_delay_.ns}, settings_.verify_interval) : intervals(2);
+  retry_at_ = lane_.now().mono + retry_delay_;
   checked_backup_ = identity_of(backup);
   verify_at_ = lane_.now().mono + settings_.verify_interval;
   if (!found.recorded.ok()) {

@@ -60,6 +60,8 @@ class SnapshotKeeper {
   // The ID and start of the last backup whose verification has ended, with either result. A new archive reuses the IDs.
   std::pair<std::uint64_t, std::int64_t> checked_backup_;
   MonoTime verify_at_;
+  MonoTime retry_at_;  // if that backup is still not verified
+  Duration retry_delay_;
   std::string checked_record_;            // the record of damage that the last verification has left
   std::set<std::string> intact_objects_;  // the archive objects that it has found intact
   std::string file_error_;

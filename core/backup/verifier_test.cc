@@ -95,6 +95,15 @@ TEST_F(VerifierTest, a_backup_that_is_pruned_meanwhile_is_not_damaged) {
   }
 }
 
+TEST_F(VerifierTest, a_backup_that_is_healthy_but_unverified_does_not_wait_for_the_periodic_verification) {
+  cluster.lose(".verified");
+  cluster.rounds(3);
+  EXPECT_TRUE(cluster.inventory().backups.back().is_verified);
+  const int verifications = cluster.verifications;
+  cluster.rounds(5);
+  EXPECT_EQ(cluster.verifications, verifications);
+}
+
 TEST_F(VerifierTest, a_finding_ends_when_the_object_is_back) {
   auto object = cluster.destination.objects.extract(cluster.destination.chunk_of(1, ShardId(1)));
   ASSERT_EQ(verify().value().fatal.at(0).path, object.key());
