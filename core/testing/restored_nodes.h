@@ -43,6 +43,10 @@ inline void install_restored(Nodes& cluster, MemStore& restored, const wire::Cel
       logs.push_back(restore::initial_log(rows, placement, shard));
     }
     cluster.set_disk(node, std::move(held), logs, map.SerializeAsString());
+    for (const auto& [key, value] : restored.rows()) {
+      const keys::Parsed parsed = keys::parse(key).value();
+      if (parsed.kind == keys::Kind::Blob) cluster.give_blob(node, std::string(parsed.hash));
+    }
   }
 }
 

@@ -28,7 +28,7 @@ constexpr int told = 128;
 
 // Most bugs show as well in a small plan, which costs far less.
 bool has_small_plan(const Canary& canary, std::uint64_t seed) {
-  return canary.plans == "scenario" || (seed % 4 != 0 && canary.plans != "regions");
+  return canary.plans.ends_with("scenario") || (seed % 4 != 0 && canary.plans != "regions");
 }
 
 PlanOverrides where_it_shows(const Canary& canary, std::uint64_t seed, PlanOverrides overrides) {
@@ -37,7 +37,7 @@ PlanOverrides where_it_shows(const Canary& canary, std::uint64_t seed, PlanOverr
     overrides.seconds = 40;
     if (canary.plans.empty() || canary.plans == "push" || canary.plans == "scenario") overrides.nodes = 1;
   }
-  if ((canary.plans == "cluster" || canary.plans == "archive") && !overrides.nodes) {
+  if ((canary.plans.starts_with("cluster") || canary.plans == "archive") && !overrides.nodes) {
     overrides.nodes = 3;
     overrides.nodes_most = 5;
   }
@@ -48,21 +48,23 @@ PlanOverrides where_it_shows(const Canary& canary, std::uint64_t seed, PlanOverr
 }
 
 // The flags of `run` for the same plan.
-std::string flags_of(const Canary& canary, std::uint64_t seed) {
-  const std::string size = has_small_plan(canary, seed) ? " --devices 12 --seconds 40" : "";
-  if (canary.plans == "cluster" || canary.plans == "archive") return " --nodes 3..5" + size;
-  if (canary.plans == "changing" || canary.plans == "cells") return " --" + std::string(canary.plans) + size;
-  if (canary.plans == "regions") return " --isolated-regions";
-  return size.empty() ? "" : " --nodes 1" + size;
+std::string flags_of(const PlanOverrides& plan) {
+  std::string flags = plan.cells ? " --cells" : plan.changing ? " --changing" : "";
+  if (plan.scenario == Scenario::IsolatedRegions) flags += " --isolated-regions";
+  if (plan.nodes) absl::StrAppend(&flags, " --nodes ", *plan.nodes);
+  if (plan.nodes_most) absl::StrAppend(&flags, "..", *plan.nodes_most);
+  if (plan.devices) absl::StrAppend(&flags, " --devices ", *plan.devices);
+  if (plan.seconds) absl::StrAppend(&flags, " --seconds ", *plan.seconds);
+  return flags;
 }
 
 // Most plans have no subscribers, and I51 does not require delivery after a clock jump.
 bool can_show(const Canary& canary, std::uint64_t seed, const PlanOverrides& overrides) {
-  if (canary.plans != "push" && canary.plans != "archive" && canary.plans != "scenario") return true;
+  if (canary.plans != "push" && canary.plans != "archive" && !canary.plans.ends_with("scenario")) return true;
   const Plan plan = draw_plan(seed, overrides);
   if (canary.plans == "archive") return plan.knobs.archive_ms != 0;
   const auto has = [&](ItemKind kind) { return std::ranges::count(plan.items, kind, &Item::kind) > 0; };
-  if (canary.plans == "scenario") return has(ItemKind::Scenario);
+  if (canary.plans.ends_with("scenario")) return has(ItemKind::Scenario);
   return has(ItemKind::Push) && !has(ItemKind::WallJump);
 }
 
@@ -71,6 +73,7 @@ Report run_with(const Canary& canary, std::uint64_t seed, const PlanOverrides& o
   options.canary = canary.name;
   std::copy_if(canary.trips.begin(), canary.trips.end(), std::back_inserter(options.only),
                [](int id) { return id != 0; });
+  if (canary.plans.ends_with("scenario")) options.until = millisecond;  // A scenario takes no simulated time.
   return World(draw_plan(seed, overrides), options).run();
 }
 
@@ -131,7 +134,8 @@ int run_seed(const Canary& canary, std::uint64_t seed, const PlanOverrides& over
                                                : std::string("NOT FOUND");
   std::printf("%2d %-22s %-9s %5llu seeds %8.1f s of CPU  chasqui-sim run --seed %llu%s --canary %s\n", canary.number,
               std::string(canary.name).c_str(), what.c_str(), static_cast<unsigned long long>(runs), cpu,
-              static_cast<unsigned long long>(seed), flags_of(canary, seed).c_str(), std::string(canary.name).c_str());
+              static_cast<unsigned long long>(seed), flags_of(where_it_shows(canary, seed, options.overrides)).c_str(),
+              std::string(canary.name).c_str());
   std::fflush(stdout);
   ::_exit(found == nobody ? 1 : 0);
 }

@@ -109,6 +109,10 @@ bool lacks_totp(const State& state, const Login& login, bool to_administer) {
          state.policy.password_login && !account.password.empty() && !login.used_identity && !account.totp.is_confirmed;
 }
 
+bool can_connect(const State& state, const Login& login) {
+  return is_usable(state, login) && login.kind() == api::Grant::DEVICE && !lacks_totp(state, login, false);
+}
+
 std::string free_handle(Step& step, const std::string& typed) {
   std::string handle = step.handle(typed);
   for (const auto& [id, account] : step.state.accounts)

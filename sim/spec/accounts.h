@@ -19,6 +19,8 @@ void authorize(Step& step, api::Access access, bool is_hello);
 [[nodiscard]] bool has_expired(const State& state, const Login& login);        // also a link whose device is logged out
 [[nodiscard]] bool is_usable(const State& state, const Login& login);
 [[nodiscard]] bool lacks_totp(const State& state, const Login& login, bool to_administer);
+// Whether the login is a device whose Hello must succeed.
+[[nodiscard]] bool can_connect(const State& state, const Login& login);
 
 // Returns the folded handle of a new account.
 [[nodiscard]] std::string free_handle(Step& step, const std::string& typed);

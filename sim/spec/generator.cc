@@ -17,6 +17,7 @@ std::uint64_t weight_of(const std::string& name) {
   constexpr std::pair<std::string_view, std::uint64_t> weights[] = {{"send_message", 40},
                                                                     {"ws.send", 16},
                                                                     {"ws.ack", 12},
+                                                                    {"ws.set_privacy", 8},
                                                                     {"create_token", 10},
                                                                     {"join_group", 12},
                                                                     {"add_members", 8},
@@ -64,7 +65,8 @@ bool is_about_chat(const Operation& operation) {
   if (operation.route != nullptr)
     return area_of(operation) == "/v1/conversations" || area_of(operation) == "/v1/groups";
   return operation.frame_field->message_type()->FindFieldByName("conversation") != nullptr ||
-         operation.name == "ws.watch" || operation.name == "ws.marks" || operation.name == "ws.sync";
+         operation.name == "ws.watch" || operation.name == "ws.set_privacy" || operation.name == "ws.set_gate" ||
+         operation.name == "ws.marks" || operation.name == "ws.sync";
 }
 
 std::string name_of(const Step::Refusal& refusal) {
@@ -98,10 +100,10 @@ std::string situation_of(const State& state, const Focus& focus) {
 // because its rules need long histories among few people.
 Generator::Generator(State& state, Dice& dice) : state_(state), dice_(dice) {
   std::map<std::string_view, std::uint64_t> emphasis;
-  is_mostly_chat_ = dice_.chance(500'000);
+  const bool is_mostly_chat = dice_.chance(500'000);
   for (const Operation& operation : operations_) {
     std::uint64_t factor = emphasis.try_emplace(area_of(operation), dice_.chance(250'000) ? 5 : 1).first->second;
-    if (is_mostly_chat_)
+    if (is_mostly_chat)
       factor = is_about_chat(operation) && operation.name != "create_group" && operation.name != "delete_group"
                    ? dice_.log_roll(4, 40)
                    : 1;
@@ -258,6 +260,36 @@ std::optional<Request> Generator::search(const Operation& operation, const std::
   return std::nullopt;
 }
 
+// Reads what the last request has changed, as its caller or as anybody else who has had a part in the conversation.
+std::optional<Request> Generator::observe() {
+  const bool is_chat = is_about_chat(*last_operation_);
+  std::vector<const Operation*> reads;
+  for (const Operation& one : operations_) {
+    if (one.only_reads() &&
+        (is_chat ? is_about_chat(one) : !is_about_chat(one) && area_of(one) == area_of(*last_operation_)))
+      reads.push_back(&one);
+  }
+  for (int i = 0; i < candidates_max && !reads.empty(); ++i) {
+    const Operation& operation = *any_of(dice_, reads);
+    Focus focus = last_focus_;
+    if (is_chat) {
+      std::vector<Login*> callers = callers_of(operation);
+      std::erase_if(callers, [&](const Login* one) {
+        return one == nullptr || !state_.model.has_part(focus.conversation, one->user);
+      });
+      if (callers.empty()) continue;
+      focus.login = any_of(dice_, callers);
+    }
+    Request request = build(operation, focus);
+    Step dry_run(state_, request.login, nullptr);
+    apply_rule(dry_run, request);
+    if (dry_run.is_covered && dry_run.refusals.empty() &&
+        (tested_.insert(operation.name + last_operation_->name + situation_of(state_, focus)).second || !is_chat))
+      return request;
+  }
+  return std::nullopt;
+}
+
 Request Generator::next() {
   if (next_) return *std::exchange(next_, std::nullopt);
   if (state_.accounts.empty()) {
@@ -269,6 +301,10 @@ Request Generator::next() {
     first.is_operator = true;
     return first;
   }
+  if (may_observe_ && burst_left_ == 0 && dice_.chance(350'000)) {
+    if (std::optional<Request> read = observe()) return *std::move(read);
+  }
+  may_observe_ = false;
   if (!retries_.empty() && dice_.chance(20'000)) return any_of(dice_, retries_);
   for (;;) {
     const bool starts_burst =
@@ -285,6 +321,7 @@ Request Generator::next() {
 // A login is retried at once, with the same device secret.
 void Generator::succeeded(const Request& request, const Response& response) {
   if (request.first_response) return;
+  if (request.operation == last_operation_ && !request.operation->only_reads()) may_observe_ = true;
   Request retry = request;
   retry.first_response = response.body;
   // A late retry of an addition is charged again.

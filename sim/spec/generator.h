@@ -29,6 +29,7 @@ class Generator {
  private:
   const Operation& choose_operation();
   std::optional<Request> search(const Operation& operation, const std::vector<Login*>& callers);
+  std::optional<Request> observe();
   [[nodiscard]] std::vector<Login*> callers_of(const Operation& operation) const;
   Focus choose_focus(const Operation& operation, const std::vector<Login*>& callers);
   ConversationId choose_conversation(const Operation& operation, UserId user);
@@ -40,7 +41,7 @@ class Generator {
   std::vector<Operation> operations_ = all_operations();
   std::vector<const Operation*> weighted_;  // each as often as its weight says
   std::set<std::string> tested_;            // refusals, and operations with their result and situation
-  bool is_mostly_chat_ = false;
+  bool may_observe_ = false;                // the last request has changed something
   std::vector<Request> retries_;
   std::optional<Request> next_;
   // A burst repeats one operation on one target, in order to reach limits.

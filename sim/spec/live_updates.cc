@@ -23,6 +23,16 @@ bool passes_event_of(const State& state, const ConversationId& id, UserId sender
 }  // namespace
 
 bool LiveUpdates::take(const client::ServerFrame& frame) {
+  if (frame.has_hello()) synced_version_ = frame.hello().sync().top_version();
+  if (frame.request_id() != 0) return false;
+  if (frame.has_push() || frame.has_head()) {
+    const client::Event& event = frame.push().event();
+    const ConversationId id = pushed_conversation(frame.push().conversation() + frame.head().conversation());
+    known_heads_[id] = std::max({known_heads_[id], Seq(event.seq()), Seq(frame.head().seq())});
+    if (frame.has_push()) last_pushed_[{id, UserId(event.sender())}] = Seq(event.seq());
+    require(frame.head().version() == 0 || frame.head().version() > synced_version_,
+            "a session gets a head that its Hello has covered");
+  }
   const auto take_marks = [this](const std::string& conversation, const auto& marks) {
     received_marks_[{pushed_conversation(conversation), UserId(marks.user())}] = {Seq(marks.delivered_seq()),
                                                                                   Seq(marks.read_seq())};
@@ -60,11 +70,11 @@ void LiveUpdates::check_presence(const State& state, const Account& reader) {
   }
 }
 
-void LiveUpdates::check_marks(const State& state, const Account& reader, const Member& member) {
+void LiveUpdates::check_marks(const State& state, const Account& reader, const Member& member, bool is_lossy) {
   const auto& [id, user] = member;
   const Model::Marks marks = visible_marks(state, id, user, reader);
   const auto [earlier, is_new] = earlier_marks_.try_emplace(member);
-  const Marks before = std::exchange(earlier->second, {marks.delivered, marks.read});
+  const Marks before = std::exchange(earlier->second, marks);
   if (const auto received = received_marks_.extract(member)) {
     const Marks& told = received.mapped();
     return require(told.delivered == marks.delivered && told.read == marks.read, reader.handle(), " gets the receipt ",
@@ -72,23 +82,33 @@ void LiveUpdates::check_marks(const State& state, const Account& reader, const M
                    " instead of ", marks.delivered.value(), "/", marks.read.value());
   }
   if (is_new || (id.is_group() && user == reader.id)) return;
-  require(!passes_event_of(state, id, reader.id, before.delivered, marks.delivered) &&
-              !(saw_reads_ && passes_event_of(state, id, reader.id, before.read, marks.read)),
+  // A lost receipt is repeated only if the session waits for it.
+  const auto is_due = [&, own = last_pushed_[{id, reader.id}]](Seq from, Seq to) {
+    return is_lossy ? user != reader.id && from < own && own <= to : passes_event_of(state, id, reader.id, from, to);
+  };
+  require(!is_due(before.delivered, marks.delivered) && !(saw_reads_ && is_due(before.read, marks.read)),
           reader.handle(), " gets no receipt of ", state.accounts.at(user).handle());
 }
 
-void LiveUpdates::check_step(const State& state, const Account& reader) {
+void LiveUpdates::check_head(const Account& reader, const ConversationId& id) {
+  const Seq head = reader.chats.at(id).head;
+  if (is_first_step_) known_heads_[id] = head;
+  require(known_heads_[id] >= head, reader.handle(), " does not learn of event ", head.value(), " of ", id.hex());
+}
+
+void LiveUpdates::check_step(const State& state, const Account& reader, bool is_lossy) {
   std::erase_if(earlier_marks_, [&](const auto& one) {
     return !is_member(state, one.first.first, reader.id) || !is_member(state, one.first.first, one.first.second);
   });
   for (const auto& [id, chat] : reader.chats) {
+    check_head(reader, id);
     const auto received = received_heads_.extract(id);
     if (!is_member(state, id, reader.id)) {
       earlier_unread_.erase(id);
       continue;
     }
     for (const auto& [user, account] : state.accounts) {
-      if (is_member(state, id, user)) check_marks(state, reader, {id, user});
+      if (is_member(state, id, user)) check_marks(state, reader, {id, user}, is_lossy);
     }
     const Model::Unread unread = state.model.unread(id, reader.id);
     const Model::Unread before = std::exchange(earlier_unread_.try_emplace(id, unread).first->second, unread);
@@ -108,6 +128,7 @@ void LiveUpdates::check_step(const State& state, const Account& reader) {
     require(state.model.has_part(member.first, reader.id) && state.model.has_part(member.first, member.second),
             reader.handle(), " gets a stranger's receipt");
   received_heads_.clear();
+  is_first_step_ = false;
   check_presence(state, reader);
   saw_reads_ = reader.privacy.read_receipts();
 }

@@ -13,14 +13,13 @@ class LiveUpdates {
   bool take(const client::ServerFrame& frame);
   // With the response to a Watch.
   void watch(const State& state, const client::Presences& presences);
-  void check_step(const State& state, const Account& reader);
+  [[nodiscard]] bool watches(UserId user) const { return presences_.contains(user) && presences_.at(user).is_watched; }
+  // `is_lossy`: see Testbed::lose_updates().
+  void check_step(const State& state, const Account& reader, bool is_lossy);
 
  private:
   using Member = std::pair<ConversationId, UserId>;
-  struct Marks {
-    Seq delivered;
-    Seq read;
-  };
+  using Marks = Model::Marks;
 
   struct Presence {
     bool is_online = false;
@@ -31,13 +30,18 @@ class LiveUpdates {
   };
 
   void check_presence(const State& state, const Account& reader);
-  void check_marks(const State& state, const Account& reader, const Member& member);
+  void check_marks(const State& state, const Account& reader, const Member& member, bool is_lossy);
+  void check_head(const Account& reader, const ConversationId& id);
 
   std::map<Member, Marks> received_marks_;  // in this step
   std::map<ConversationId, client::Head> received_heads_;
   std::map<Member, Marks> earlier_marks_;  // the true ones at the end of the previous step
   std::map<ConversationId, Model::Unread> earlier_unread_;
   std::map<UserId, Presence> presences_;
+  std::map<ConversationId, Seq> known_heads_;
+  std::map<Member, Seq> last_pushed_;  // by the event's sender
+  std::uint64_t synced_version_ = 0;   // of the index, at the Hello
+  bool is_first_step_ = true;
   bool saw_reads_ = false;
 };
 

@@ -24,6 +24,13 @@ void predict_retry(Step& step, const Request& request, Message& expected) {
 
 }  // namespace
 
+bool Operation::only_reads() const {
+  constexpr std::string_view prefixes[] = {"ws.ask_",    "ws.get_",        "ws.describe_", "ws.preview_", "ws.history",
+                                           "ws.look_up", "ws.receipts_of", "ws.marks",     "ws.sync"};
+  if (route != nullptr) return route->method == "GET";
+  return std::ranges::any_of(prefixes, [this](std::string_view prefix) { return name.starts_with(prefix); });
+}
+
 std::vector<Operation> all_operations() {
   using client::ClientFrame;
   std::vector<Operation> all;

@@ -16,6 +16,7 @@ struct Operation {
   const Field* frame_field = nullptr;  // or this
   void (*rule)(Step& step, const Message& request, Message& expected) = nullptr;
 
+  [[nodiscard]] bool only_reads() const;
   [[nodiscard]] api::Access access() const { return route != nullptr ? route->access : api::Access::Person; }
 };
 

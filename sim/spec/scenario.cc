@@ -49,6 +49,20 @@ void require_delivered(const char* what, std::map<std::string, Delivered>& due,
   for (const auto& [recipient, expected] : due) require_equal(what + recipient + ": ", expected, seen[recipient]);
 }
 
+// Typing, partial texts and call signals are not sent again.
+bool has_lasting_effect(const Operation& operation) {
+  return !operation.only_reads() && operation.name != "ws.watch" && operation.name != "ws.relay_signal" &&
+         operation.name.find("partial") == std::string::npos && operation.name.find("typing") == std::string::npos;
+}
+
+// After a loss, a Head may replace a Push, and settings arrive as a whole.
+void require_repaired(const std::string& session, const client::ServerMessage& due, const client::ServerMessage& seen) {
+  for (const client::ServerFrame& frame : due.frames())
+    require(
+        frame.has_push() || std::ranges::count(seen.frames(), frame.body_case(), &client::ServerFrame::body_case) > 0,
+        session, "the lost frame {", text_of(frame), "} is not repeated");
+}
+
 class Runner {
  public:
   Runner(const Scenario& scenario, Outcome& outcome) : scenario_(scenario), outcome_(outcome) {}
@@ -67,6 +81,7 @@ class Runner {
     }
     request_ = {};
     check_new_clients(testbed);
+    testbed.check_altered_commands();
     if (dice_.chance(600'000)) check_cleanup(state_, testbed.cluster());
     check_row_damage(testbed.cluster(), dice_);
   }
@@ -101,17 +116,21 @@ class Runner {
   void check_new_clients(Testbed& testbed) {
     int left = 3;
     for (const auto& [id, account] : state_.accounts) {
-      const auto login = std::ranges::find_if(account.logins, [this](const auto& one) {
-        return is_usable(state_, one.second) && one.second.kind() == api::Grant::DEVICE &&
-               !lacks_totp(state_, one.second, false);
-      });
+      const auto login =
+          std::ranges::find_if(account.logins, [this](const auto& one) { return can_connect(state_, one.second); });
       if (login != account.logins.end() && left-- > 0) check_new_client(state_, testbed.cluster(), login->second);
     }
   }
 
   void check_request(Testbed& testbed) {
+    if (dice_.chance(250'000)) testbed.change_audience(request_.conversation);
     request_ = generator_.next();
     ++outcome_.requests;
+    if (has_losses_ && 2 * outcome_.requests > scenario_.requests && has_lasting_effect(*request_.operation) &&
+        dice_.chance(600'000)) {
+      if (scenario_.trace) scenario_.trace("updates are lost");
+      testbed.lose_updates();
+    }
     check_download(testbed);
     const Response response = testbed.send(request_);
     outcome_.hash =
@@ -152,13 +171,15 @@ class Runner {
   }
 
   void finish_step(Testbed& testbed) {
+    const bool is_lossy = testbed.loses_updates();
     Deliveries seen = testbed.finish_step();
     Deliveries due = std::exchange(state_.due, {});
     outcome_.node_steps = testbed.node_steps();
     for (const auto& [id, frames] : seen.frames) {
-      if (frames.frames_size() + due.frames[id].frames_size() > 0)
-        require_equal(absl::StrCat("the session of ", state_.accounts.at(id.first).handle(), ".", id.second, ": "),
-                      due.frames[id], frames);
+      if (frames.frames_size() + due.frames[id].frames_size() == 0) continue;
+      const std::string session =
+          absl::StrCat("the session of ", state_.accounts.at(id.first).handle(), ".", id.second, ": ");
+      is_lossy ? require_repaired(session, due.frames[id], frames) : require_equal(session, due.frames[id], frames);
     }
     require_delivered("the webhook with the secret ", due.webhooks, seen.webhooks);
     require_delivered("the push to device ", due.pushes, seen.pushes);
@@ -171,6 +192,7 @@ class Runner {
   State state_;
   Generator generator_{state_, dice_};
   Request request_;
+  const bool has_losses_ = scenario_.is_cluster && dice_.chance(600'000);
 };
 
 }  // namespace

@@ -152,9 +152,11 @@ void apply_change(State& state, const Draft& draft, Seq seq) {
   const GroupGrantsModel& grants = state.model.group(draft.conversation)->grants();
   for (auto& [id, user] : state.accounts) {
     if (!grants.is_invited(id)) {
-      if (user.chats.contains(draft.conversation)) user.chats[draft.conversation].is_invitation = false;
+      if (const auto chat = user.chats.find(draft.conversation); chat != user.chats.end())
+        chat->second.is_invitation = chat->second.is_announced = false;
     } else if (std::ranges::count(added_by(change), id.value()) > 0 && hears_of_invitation(state, user, draft.sender)) {
       user.chats[draft.conversation].invited = seq;
+      user.chats[draft.conversation].is_announced = true;
       if (!std::exchange(user.chats[draft.conversation].is_invitation, true))
         announce_invitation(state, user, draft.conversation);
     }

@@ -101,7 +101,8 @@ struct Chat {
   Seq head;     // the last event that was addressed to the user
   Seq invited;  // the last invitation that was announced
   bool is_invitation = false;
-  std::set<Seq> backlog;  // of a bot
+  bool is_announced = false;  // the invitation that the group holds, even if the user has declined it
+  std::set<Seq> backlog;      // of a bot
 };
 
 // A rate limit that never refills. Only a restart resets it.

@@ -21,7 +21,7 @@ Limits limits_of_scenario(const State& state, Dice& dice) {
   limits.idle_timeout_ms = day_ms;
   limits.clock_jump_ms_max = day_ms;  // These nodes do not save their clocks at a restart.
   limits.heartbeat_ms = 300;
-  limits.election_timeout_ms = 1'500;
+  limits.election_timeout_ms = election_timeout_ms;
   if (dice.chance(500'000)) limits.page_events_max = 8;
   if (dice.chance(300'000)) limits.overlay_bytes_max = 4'096;
   if (dice.chance(300'000)) limits.feed_kept_event_bytes_max = 0;
@@ -216,6 +216,24 @@ void Testbed::disconnect(LoginId id) {
   if (!cluster_.closed(client)) cluster_.input(client.node, SessionClosed{client.session});
 }
 
+void Testbed::change_audience(const ConversationId& conversation) {
+  const auto watcher = sessions_.find(watcher_);
+  std::vector<Login*> logins;
+  for (auto& [user, account] : state_.accounts) {
+    const bool is_watched = watcher != sessions_.end() && watcher->second.updates.watches(user);
+    for (auto& [id, login] : account.logins) {
+      if ((is_watched || (state_.model.has_part(conversation, user) && !login.is_connected)) &&
+          can_connect(state_, login))
+        logins.push_back(&login);
+    }
+  }
+  if (logins.empty()) return;
+  Login& login = *any_of(dice_, logins);
+  if (!login.is_connected) return require(connect(login).error.code() == client::OK, "a valid login cannot connect");
+  disconnect({login.user, login.id});
+  cluster_.run_for(milliseconds(1));
+}
+
 // See frames::watch().
 void Testbed::type_while_watched(const Login& watcher) {
   std::set<UserId> writers;
@@ -269,12 +287,13 @@ void Testbed::collect_frames(Session& session, client::ServerMessage& out) {
   const std::vector<client::ServerFrame>& received = cluster_.received(session.client);
   for (; session.frames_read < received.size(); ++session.frames_read) {
     const client::ServerFrame& frame = received[session.frames_read];
+    const bool is_taken = session.updates.take(frame);
     if (frame.request_id() != 0) {
       require(std::exchange(session.answered_id, frame.request_id()) < frame.request_id(),
               "a request gets two responses");
       continue;
     }
-    if (session.updates.take(frame)) continue;
+    if (is_taken) continue;
     client::ServerFrame& kept = *out.add_frames() = frame;
     if (!frame.has_partial_text()) continue;
     client::PartialText& partial = *kept.mutable_partial_text();
@@ -285,6 +304,8 @@ void Testbed::collect_frames(Session& session, client::ServerMessage& out) {
 }
 
 Deliveries Testbed::finish_step() {
+  const bool is_lossy = !std::exchange(lost_kinds_, {}).empty();
+  if (is_lossy) state_.now_ms += 2 * step_ms;
   while (state_.now_ms <= cluster_.now().wall.ms) state_.now_ms += step_ms;
   cluster_.run_for(milliseconds(state_.now_ms - cluster_.now().wall.ms));
   for (auto next = sessions_.begin(); next != sessions_.end();) {
@@ -292,14 +313,17 @@ Deliveries Testbed::finish_step() {
     const Login& login = state_.accounts.at(id.first).logins.at(id.second);
     if (is_usable(state_, login) && !login.is_link && !lacks_totp(state_, login, false)) {
       require(!cluster_.closed(session.client), "the session of a valid login is closed");
+      require(!gaps_.contains({session.client.node, shard_of(id.first, cluster_.shards())}),
+              "a node does not notice that it has missed an update");
       collect_frames(session, seen_.frames[id]);
-      session.updates.check_step(state_, state_.accounts.at(id.first));
+      session.updates.check_step(state_, state_.accounts.at(id.first), is_lossy);
       continue;
     }
     require(cluster_.closed(session.client) || (!login.is_out && !has_expired(state_, login)),
             "a session outlives its login");
     disconnect(id);
   }
+  gaps_.clear();
   check_prefetches();
   require(repair_.empty(), "without a fault, ", repair_);
   if (state_.now_ms > watched_ms_ + 6 * step_ms) end_watch();

@@ -1,4 +1,4 @@
-// The cluster of a scenario, and its clients' connections. No fault is active while a request runs.
+// The cluster of a scenario, and its clients' connections. No fault delays a request.
 #pragma once
 
 #include <map>
@@ -7,10 +7,13 @@
 #include "core/base/keys.h"
 #include "core/testing/nodes.h"
 #include "sim/draw.h"
+#include "sim/spec/altered_commands.h"
 #include "sim/spec/live_updates.h"
 #include "sim/spec/operations.h"
 
 namespace chasqui::sim::spec {
+
+inline constexpr std::int64_t election_timeout_ms = 1'500;
 
 class Testbed {
  public:
@@ -27,6 +30,12 @@ class Testbed {
   void restart(bool all_nodes);
   void add_cell();
   void break_link();
+  // In this step, the nodes lose some kinds of the updates that they push to each other, and get time to repair that.
+  void lose_updates();
+  [[nodiscard]] bool loses_updates() const { return !lost_kinds_.empty(); }
+  // Connects or disconnects a user who is watched, or who has a part in the conversation.
+  void change_audience(const ConversationId& conversation);
+  void check_altered_commands() { commands_.check(cluster_); }
   // Replaces all disks by a restore of the present state.
   void restore();
   [[nodiscard]] testing::Nodes& cluster() { return cluster_; }
@@ -64,7 +73,12 @@ class Testbed {
   State& state_;
   Dice& dice_;
   testing::Nodes cluster_;
+  AlteredCommands commands_{dice_};
   std::map<LoginId, Session> sessions_;
+  std::set<peer::PeerFrame::BodyCase> lost_kinds_;
+  std::set<std::pair<std::size_t, ShardId>> gaps_;  // the node has missed an update from the shard
+  std::int64_t loses_until_ms_ = 0;
+  std::int64_t raft_active_ms_ = 0;
   Deliveries seen_;
   LoginId watcher_;
   std::int64_t watched_ms_ = 0;

@@ -13,11 +13,10 @@ void predict_restore(const Model& model, Account& account) {
   std::erase_if(account.chats, [&](const auto& one) {
     const auto& [id, chat] = one;
     if (chat.head) return false;
-    return id.is_group() ? !model.group(id)->grants().is_invited(account.id)
-                         : account.stance(id.other_than(account.id)) == client::REQUEST;
+    return id.is_group() ? !chat.is_announced : account.stance(id.other_than(account.id)) == client::REQUEST;
   });
   for (auto& [id, chat] : account.chats) {
-    if (id.is_group() && !model.group(id)->grants().is_invited(account.id)) chat.invited = Seq();
+    if (id.is_group() && !chat.is_announced) chat.invited = Seq();
     drop_if(*chat.settings.mutable_starred(), [head = model.head(id)](std::uint64_t seq) { return Seq(seq) > head; });
   }
 }
@@ -31,13 +30,21 @@ void Testbed::watch_for_repairs() {
     constexpr NoteKind repairs[] = {ShardFollows,     ReplicaStopped, MalformedEntry, SessionBehind,
                                     BadFrame,         CommandExpired, FeedResent,     FeedParked,
                                     PeerFrameDropped, SnapshotWanted, ReplicaDiffers};
+    if (const auto* append = std::get_if<LogAppend>(&output)) commands_.record(*append);
     const auto* note = std::get_if<Note>(&output);
     if (note != nullptr && state_.now_ms > disturbed_until_ms_ && std::ranges::count(repairs, note->kind) > 0)
       repair_ = absl::StrCat("a node reports the NoteKind ", static_cast<int>(note->kind));
   };
-  cluster_.is_dropped = [this](std::size_t, std::size_t, const std::string& bytes) {
+  cluster_.is_dropped = [this](std::size_t from, std::size_t to, const std::string& bytes) {
     peer::PeerFrame frame;
-    if (state_.now_ms > disturbed_until_ms_ && frame.ParseFromString(bytes) &&
+    frame.ParseFromString(bytes);
+    if (frame.has_raft()) raft_active_ms_ = cluster_.now().wall.ms;
+    if (frame.has_registration()) gaps_.erase({from, ShardId(frame.registration().shard())});
+    if (cluster_.now().wall.ms < loses_until_ms_ && lost_kinds_.contains(frame.body_case())) {
+      if (frame.has_tells()) gaps_.emplace(to, ShardId(frame.tells().shard()));
+      return true;
+    }
+    if (state_.now_ms > disturbed_until_ms_ &&
         (!frame.receipts().losses().empty() ||
          (frame.has_registration() && state_.now_ms > sessions_changed_ms_ + 3 * step_ms)))
       repair_ = "a node sends " + text_of(frame);
@@ -88,12 +95,24 @@ void Testbed::drain(std::size_t node) {
   }
 }
 
-// The others know that the node is dead, so they need not wait for an election timeout.
+// The others know that the node is dead, so they wait only for the end of its leases.
 void Testbed::stay_down() {
-  require(cluster_.run_until_ready(milliseconds(700)), "the shards of a dead node get no leader in time");
+  const std::int64_t lease_left_ms =
+      std::max<std::int64_t>(raft_active_ms_ + election_timeout_ms - cluster_.now().wall.ms, 0);
+  require(cluster_.run_until_ready(milliseconds(lease_left_ms + 700)),
+          "the shards of a dead node get no leader in time");
   const std::size_t before = elections();
   cluster_.run_for(seconds(20));
   require(elections() == before, "leaders keep changing while a node is down");
+}
+
+void Testbed::lose_updates() {
+  using Frame = peer::PeerFrame;
+  constexpr Frame::BodyCase kinds[] = {Frame::kTells, Frame::kTells, Frame::kReceipts, Frame::kEphemerals,
+                                       Frame::kSessionsGone};
+  allow_repairs();
+  for (int i = 0; i < 3; ++i) lost_kinds_.insert(any_of(dice_, kinds));
+  loses_until_ms_ = state_.now_ms + static_cast<std::int64_t>(dice_.log_roll(20, 4'000));
 }
 
 void Testbed::break_link() {
@@ -153,11 +172,6 @@ void Testbed::restore() {
   const restore::Plan plan{restore::next_epoch({}, cluster_.now().wall), dice_.chance(500'000) ? &latest : nullptr};
   (void)restore::begin_new_history(testing::restorable(restored, cells), plan);
   testing::install_restored(cluster_, restored, cells);
-  for (const auto& [key, value] : rows) {
-    const keys::Parsed parsed = keys::parse(key).value();
-    for (std::size_t node = 1; node <= cluster_.count() && parsed.kind == keys::Kind::Blob; ++node)
-      cluster_.give_blob(node, parsed.hash);
-  }
   for (auto& [id, account] : state_.accounts) predict_restore(state_.model, account);
   start_nodes(1, cluster_.count());
 }

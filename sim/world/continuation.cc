@@ -72,13 +72,7 @@ void start_on(testing::Nodes& cluster, const SimStore& restored, const wire::Cel
   testing::MemStore rows;
   rows.set_rows({restored.all().begin(), restored.all().end()});
   testing::install_restored(cluster, rows, cells);
-  for (std::size_t node = 1; node <= cluster.count(); ++node) {
-    for (const auto& [key, value] : rows.rows()) {
-      const keys::Parsed parsed = keys::parse(key).value();
-      if (parsed.kind == keys::Kind::Blob) cluster.give_blob(node, std::string(parsed.hash));
-    }
-    cluster.restart(node);
-  }
+  for (std::size_t node = 1; node <= cluster.count(); ++node) cluster.restart(node);
 }
 
 // Returns a user of the run who is newer than the backup, or else an ID that was never used.

@@ -77,7 +77,8 @@ void check_findings(Cluster& cluster, Dice& dice, const Contents& healthy, const
   if (!is_fatal) return;
   const backup::RecoveryPoint point = listed_point(cluster, dice);
   require(std::ranges::count(point.holdbacks, path, &backup::Holdback::detail) > 0, "`list` does not name it");
-  require(point.time_ms <= harmed.restorable(), "`list` shows a recovery point that needs it");
+  require(point.time_ms <= harmed.restorable(), "`list` shows the recovery point ", point.time_ms.value_or(0),
+          ", but only ", harmed.restorable(), " can be restored");
   // The record of a faulty attachment condemns all entries of its shard in the bundle.
   if (path.starts_with("files/")) return;
   check_list(cluster, dice);

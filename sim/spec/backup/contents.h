@@ -65,6 +65,7 @@ class Contents {
   };
 
   void read_object(const std::string& path, const std::string& content);
+  void read_page(const backup::format::Page& page);
   void read_head(std::uint64_t node, std::uint64_t run, const backup::format::StreamHead& head);
   void read_snapshot(std::uint64_t id, const StoredBackup& stored, ShardId shard);
   [[nodiscard]] bool has_files(const std::vector<backup::FileRef>& files) const;

@@ -85,9 +85,12 @@ void Monitor::check_write(const backup::PutObject& put) {
   }
   if (put.path.starts_with("catalog/head-") || put.path.starts_with("heads/")) {
     check_head(put);
+  } else if (put.path == backup::damage_path) {
+    // The record also changes when the objects that it lists are pruned or replaced.
+    require(!is_informed() || (!is_new && cluster_.destination.objects.at(put.path).content != put.content),
+            "it records damage");
   } else if (is_informed()) {
     require(is_new, "it writes ", put.path, " again");
-    require(put.path != backup::damage_path, "it records damage");
     if (put.path.starts_with("catalog/")) check_marker(put);
   }
   if (is_new) timeline_.disturbed_ms = now_ms();
