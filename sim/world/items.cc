@@ -58,7 +58,7 @@ void Items::start(const Item& item) {
   VirtualNode& node = *world_.nodes[item.subject % world_.nodes.size()];
   if (!is_deed(item.kind)) {
     tell(item, node);
-  } else if (!device.up()) {
+  } else if (!device.up() && item.kind != ItemKind::Send) {
     return;
   }
   switch (item.kind) {

@@ -30,13 +30,15 @@ UserId People::drawn_near(const Device& device, std::uint64_t bits) const {
 }
 
 void People::write(Device& device, const Item& item) {
-  if (!device.up()) return;
   if (item.kind == ItemKind::Send) {
     const auto& contacts = plan_.contacts[device.person];
     const UserId other = all_[contacts[item.object % contacts.size()]];
-    if (other) world_.talk.send_text(device, ConversationId::direct(device.credentials.user, other), item.size);
+    if (other && device.up())
+      return world_.talk.send_text(device, ConversationId::direct(device.credentials.user, other), item.size);
+    if (!healed()) skipped_.emplace_back(device.index, item);
     return;
   }
+  if (!device.up()) return;
   // Two others of the same cluster.
   const std::uint32_t clusters = plan_.clusters();
   const std::uint32_t home = plan_.cluster_of(device.person);
@@ -45,6 +47,14 @@ void People::write(Device& device, const Item& item) {
   const std::uint32_t two = home + clusters * (item.object / here % here);
   if (one == device.person || two == device.person || !all_[one] || !all_[two]) return;
   world_.talk.send_text(device, ConversationId::direct(all_[one], all_[two]), item.size);
+}
+
+bool People::write_skipped() {
+  if (skipped_.empty() || course_.judge().accepted() >= Judge::accepted_least) return false;
+  std::erase_if(skipped_, [this](const auto& one) { return !world_.devices.at(one.first).up(); });
+  skipped_.resize(std::min<std::size_t>(skipped_.size(), 2 * Judge::accepted_least));
+  for (const auto& [device, item] : std::exchange(skipped_, {})) write(world_.devices.at(device), item);
+  return true;
 }
 
 void People::read(Device& device) {

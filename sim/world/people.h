@@ -22,11 +22,14 @@ class People : public Part, public Many<UserId> {
   void write(Device& device, const Item& item);  // an item of the plan
   void read(Device& device);                     // what their device has shown
   void watch(Device& device, client::Outputs& outputs) const;
+  // If faults have left the run with too few messages, sends those that lacked an account or a running device.
+  [[nodiscard]] bool write_skipped();
 
  private:
   void hide(Device& device, const ConversationId& conversation, Seq seen, client::Outputs& outputs) const;
 
-  std::vector<std::uint64_t> ids_;  // by person: device ids that are taken, or may be
+  std::vector<std::pair<std::uint32_t, Item>> skipped_;  // with the device
+  std::vector<std::uint64_t> ids_;                       // by person: device ids that are taken, or may be
 };
 
 }  // namespace chasqui::sim

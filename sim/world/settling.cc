@@ -107,7 +107,9 @@ void Settling::look() {
   }
   const std::string missing = unsettled();
   const Time later = plan_.is_cluster() ? afterwards_in_cluster : afterwards;
-  if (missing.empty()) {
+  if (missing.empty() && settled_at_ < 0 && world_.people.write_skipped()) {
+    bound_ += now() - course_.healed_at();
+  } else if (missing.empty()) {
     if (settled_at_ < 0) {
       settled_at_ = now();
       for (const auto& node : world_.nodes) {
