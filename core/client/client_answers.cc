@@ -144,6 +144,13 @@ bool ClientImpl::on_unasked(MonoTime now, const ServerFrame& frame, Outputs& out
 }
 
 bool ClientImpl::on_answer(MonoTime now, const Request& request, const ServerFrame& frame, Outputs& out) {
+  // The server does not push what a response has contained, even if it was the application that asked.
+  for (const Receipt& receipt : frame.marks().receipts()) {
+    if (!on_receipt(receipt, out)) return false;
+  }
+  for (const ReceiptCounts& counts : frame.marks().counts()) {
+    if (!on_counted(counts, counts.conversation(), out)) return false;
+  }
   switch (request.asked) {
     case Asked::Hello: return frame.has_hello() && on_hello(now, frame.hello(), out);
     case Asked::Send: return frame.has_accepted() && on_accepted(now, request, frame.accepted(), out);
@@ -170,16 +177,7 @@ bool ClientImpl::on_answer(MonoTime now, const Request& request, const ServerFra
       return frame.has_history();
     case Asked::Settings: return settings_.on_response(frame, out);
     case Asked::Search: return frame.has_history() && on_search_page(request, frame.history(), out);
-    case Asked::Marks: {
-      if (!frame.has_marks()) return false;
-      for (const Receipt& receipt : frame.marks().receipts()) {
-        if (!on_receipt(receipt, out)) return false;
-      }
-      for (const ReceiptCounts& counts : frame.marks().counts()) {
-        if (!on_counted(counts, counts.conversation(), out)) return false;
-      }
-      return true;
-    }
+    case Asked::Marks: return frame.has_marks();
     case Asked::MarksOf:
       if (!frame.has_marks()) return false;
       out.happenings.emplace_back(MarksDone{request.call, absl::OkStatus(), frame.marks()});

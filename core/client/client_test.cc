@@ -109,6 +109,19 @@ TEST_F(ClientTest, ticks_that_a_server_lost_are_asked_for_after_a_while) {
   EXPECT_EQ(ana.heard<MarksMoved>().back().read, Seq(1));
 }
 
+TEST_F(ClientTest, watermarks_that_the_application_has_asked_for_update_the_receipts) {
+  settle();
+  ASSERT_TRUE(ana.send(chat, "hola").ok());
+  settle_for(200);
+  server.marks[{chat.str(), 2}].set_read_seq(1);
+  Outputs out;
+  ana.client->ask_marks(ana.now, chat, out);
+  ana.carry(out);
+  settle_for(200);
+  EXPECT_THAT(ana.heard<MarksDone>(), SizeIs(1));
+  EXPECT_EQ(ana.heard<MarksMoved>().back().read, Seq(1));
+}
+
 TEST_F(ClientTest, what_is_sent_offline_leaves_in_order_once_connected) {
   ana.reachable = false;
   ana.settle();
