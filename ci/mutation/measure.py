@@ -59,7 +59,8 @@ class Mutant:
         if self.outcome in KILLS:
             lines.append(self.runs[-1].detail)
         if self.runs:
-            lines.append(f"CHASQUI_MUTANT={self.name} {shlex.join(self.runs[-1 if self.outcome in KILLS else 0].command)}")
+            limits = programs.limits(60) if self.outcome == "hang" else ()
+            lines.append(f"CHASQUI_MUTANT={self.name} {shlex.join(limits + self.runs[-1 if self.outcome in KILLS else 0].command)}")
         return "\n    ".join(lines)
 
 
@@ -106,6 +107,10 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--no-unit-tests", dest="unit_tests", action="store_false", help="measure only the simulator")
     parser.add_argument("--show-killed", action="store_true", help="also list the mutants that were detected")
     arguments = parser.parse_args()
+    if arguments.changed and arguments.changed.startswith(("core", "./core")) and (ROOT / arguments.changed).exists():
+        arguments.paths, arguments.changed = [arguments.changed, *arguments.paths], "HEAD"
+    if arguments.tries == 0:
+        parser.error("--tries 0 would run no seed: pass at least 1, or --sample 0 to measure only the reach")
     arguments.paths = [os.path.relpath(ROOT / path, ROOT) for path in arguments.paths or ["core"]]
     for path in arguments.paths:
         if path.split("/")[0] != "core" or not (ROOT / path.partition(":")[0]).exists():
@@ -130,6 +135,9 @@ def select_sites(paths: list[str], changed: set[tuple[str, int]] | None) -> dict
         site = Site.parse(index, row)
         if any(map(site.is_within, paths)) and (changed is None or (site.file, site.line) in changed) and not site.is_excluded():
             by_folder.setdefault(site.folder, []).append(site)
+    for path in paths if changed is None else []:
+        if not any(site.is_within(path) for some in by_folder.values() for site in some):
+            sys.exit(f"mutants: {path} has no mutant. Headers and tests have none. After an edit, pass the new FILE:LINE.")
     return dict(sorted(by_folder.items()))
 
 
@@ -137,11 +145,13 @@ def main() -> int:
     arguments = parse_arguments()
     changed = sites.lines_changed_since(arguments.changed) if arguments.changed else None
     if changed == set():
-        sys.exit(f"mutants: no .cc file of core/ has new lines since {arguments.changed}: pass an earlier commit to --changed")
+        print(f"mutants: nothing to measure, because no .cc file of core/ has new lines since {arguments.changed}")
+        return 0
     build(arguments.unit_tests)
     by_folder = select_sites(arguments.paths, changed)
     if not by_folder:
-        sys.exit("mutants: the selected lines have no condition or call statement. Headers and tests are not mutated.")
+        print("mutants: nothing to measure, because the changed lines have no condition or call statement")
+        return 0
 
     failures: list[Run] = []
     seeds = profile("seeds", programs.simulations(arguments.first_seed, arguments.seeds), failures)

@@ -56,12 +56,16 @@ def classify(program: str, exit_code: int, output: str) -> tuple[str, str]:
     return "crash", f"exit code {exit_code}"
 
 
+def limits(cpu_s_max: int) -> Command:
+    return ("prlimit", f"--cpu={cpu_s_max}:{cpu_s_max + 1}", f"--as={3 << 30}", f"--fsize={1 << 26}", "--core=0")
+
+
 def execute(command: Command, mutant: str, cpu_s_max: int) -> Run:
-    limits = ["prlimit", f"--cpu={cpu_s_max}:{cpu_s_max + 1}", f"--as={3 << 30}", f"--fsize={1 << 26}", "--core=0"]
+    wrapper = ("setpriv", "--pdeathsig", "TERM", *limits(cpu_s_max))
     with tempfile.TemporaryFile() as output, tempfile.NamedTemporaryFile() as hits:
         switch = {"CHASQUI_MUTANT": mutant} if mutant else {"CHASQUI_MUTATION_HITS": hits.name}
         environment = {"PATH": os.environ["PATH"], "RC_PARAMS": "seed=1 noshrink=1", **switch}
-        with subprocess.Popen([*limits, *command], cwd=ROOT, env=environment, stdout=output, stderr=output) as process:
+        with subprocess.Popen([*wrapper, *command], cwd=ROOT, env=environment, stdout=output, stderr=output) as process:
             _, status, usage = os.wait4(process.pid, 0)
             process.returncode = os.waitstatus_to_exitcode(status)
         output.seek(0)

@@ -59,7 +59,8 @@ void count_hits(std::span<const Site> sites, const char* path) {
     for (const Site site : sites) std::puts(site);
     std::exit(0);
   }
-  if (const char* mutant = std::getenv("CHASQUI_MUTANT")) select_mutant(sites, mutant);
+  if (const char* mutant = std::getenv("CHASQUI_MUTANT"); mutant != nullptr && *mutant != 0)
+    select_mutant(sites, mutant);
   if (const char* path = std::getenv("CHASQUI_MUTATION_HITS")) count_hits(sites, path);
 }
 

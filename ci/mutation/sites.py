@@ -89,7 +89,8 @@ def git(*arguments: str) -> str:
 
 
 def lines_changed_since(commit: str) -> set[tuple[str, int]]:
-    changed = lines_added_by(git("diff-index", "--patch", "--unified=0", "--find-renames", commit, "--", "core/*.cc"))
+    base = git("merge-base", commit, "HEAD").strip()
+    changed = lines_added_by(git("diff-index", "--patch", "--unified=0", "--find-renames", base, "--", "core/*.cc"))
     for file in git("ls-files", "--others", "--exclude-standard", "--", "core/*.cc").splitlines():
         changed.update((file, line + 1) for line in range(len(lines_of(file))))
     return changed

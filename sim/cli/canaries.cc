@@ -13,6 +13,7 @@
 #include "core/base/points_state.h"
 #include "sim/canaries/canaries.h"
 #include "sim/cli/cpu_limit.h"
+#include "sim/cli/worker.h"
 #include "sim/draw.h"
 
 namespace chasqui::sim {
@@ -92,7 +93,7 @@ Report run_with(const Canary& canary, std::uint64_t seed, const PlanOverrides& o
 
 int run_seed(const Canary& canary, std::uint64_t seed, const PlanOverrides& overrides) {
   std::fflush(stdout);
-  const pid_t pid = ::fork();
+  const pid_t pid = fork_worker();
   if (pid < 0) return -1;
   if (pid == 0) {
     if (std::freopen("/dev/null", "w", stderr) == nullptr)
@@ -178,7 +179,7 @@ int run_canaries(const Options& options) {
   for (const Canary* canary : all) {
     if (running >= options.jobs) reap();
     std::fflush(stdout);
-    const pid_t pid = ::fork();
+    const pid_t pid = fork_worker();
     if (pid < 0) return 3;
     if (pid == 0) hunt(*canary, options);
     ++running;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "sim/cli/worker.h"
 
 namespace chasqui::sim {
 namespace {
@@ -60,7 +61,7 @@ bool Children::start(std::uint64_t number, const Plan& plan) {
   int pipe[2];
   if (::pipe(pipe) != 0) return false;
   std::fflush(stdout);
-  const pid_t pid = ::fork();
+  const pid_t pid = fork_worker();
   if (pid < 0) {
     ::close(pipe[0]);
     ::close(pipe[1]);

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/digest.h"
+#include "sim/cli/worker.h"
 
 namespace chasqui::sim {
 namespace {
@@ -36,7 +37,7 @@ using Lines = std::vector<std::string>;
 std::optional<Lines> output_of(const Lines& words) {
   int pipe[2];
   if (::pipe(pipe) != 0) return std::nullopt;
-  const pid_t pid = ::fork();
+  const pid_t pid = fork_worker();
   if (pid < 0) return std::nullopt;
   if (pid == 0) {
     ::dup2(pipe[1], STDOUT_FILENO);

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/cli/worker.h"
 #include "sim/coverage.h"
 #include "sim/plan/marks.h"
 
@@ -70,7 +71,7 @@ int run(const Options& options, const Wanted& wanted) {
     if (running.size() >= options.jobs) reap();
     int pipe[2];
     if (::pipe(pipe) != 0) return 3;
-    const pid_t pid = ::fork();
+    const pid_t pid = fork_worker();
     if (pid < 0) return 3;
     if (pid == 0) be_child(options, wanted, seed, pipe[1]);
     ::close(pipe[1]);

@@ -1,6 +1,8 @@
 #include "sim/cli/options.h"
 
 #include <CLI/CLI.hpp>
+#include <cerrno>
+#include <cstdlib>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -45,7 +47,11 @@ std::uint64_t seed_of(const std::string& text) {
 }  // namespace
 
 std::string Options::replay_command(std::uint64_t seed) const {
-  return absl::StrCat("chasqui-sim run ", plan_words(seed), how());
+  const char* mutant = std::getenv("CHASQUI_MUTANT");  // see ci/mutation/runtime.cc
+  const std::string program = mutant == nullptr || *mutant == 0
+                                  ? "chasqui-sim"
+                                  : absl::StrCat("CHASQUI_MUTANT=", mutant, " ", program_invocation_name);
+  return absl::StrCat(program, " run ", plan_words(seed), how());
 }
 
 std::string Options::plan_words(std::uint64_t seed) const {

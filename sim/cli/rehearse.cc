@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "sim/cli/worker.h"
 #include "sim/rehearsal/pauses.h"
 
 namespace chasqui::sim {
@@ -104,7 +105,7 @@ int rehearse(const Options& options, const OwnCluster& cluster) {
   }
   // Each child takes every so-manieth fault.
   for (std::uint32_t child = 0; child < options.jobs; ++child) {
-    const pid_t pid = ::fork();
+    const pid_t pid = fork_worker();
     if (pid < 0) {
       std::perror("fork");
       return 3;

@@ -10,6 +10,7 @@
 #include <map>
 
 #include "sim/cli/cpu_limit.h"
+#include "sim/cli/worker.h"
 #include "sim/report/report.h"
 
 namespace chasqui::sim {
@@ -113,7 +114,7 @@ int run_seeds(const Options& options) {
         return 3;
       }
       std::fflush(stdout);
-      const pid_t pid = ::fork();
+      const pid_t pid = fork_worker();
       if (pid < 0) {
         std::perror("fork");
         return 3;

@@ -32,6 +32,7 @@ class Teller {
   struct Told {
     Event event;
     std::vector<std::string> lines;
+    std::size_t dropped = 0;  // lines
     bool names = false;
   };
 
@@ -47,7 +48,12 @@ class Teller {
   void line(const std::string& line) {
     fault_ = fault_ || absl::StartsWith(line, "fault:");
     current_.names = current_.names || speaks_of(line, names_);
-    if (current_.lines.size() < 64) current_.lines.push_back(line);
+    // A scenario is one long event, of which the first line and the last ones matter.
+    if (current_.lines.size() == 64) {
+      current_.lines.erase(current_.lines.begin() + 1);
+      ++current_.dropped;
+    }
+    current_.lines.push_back(line);
   }
   // In the order in which they happened.
   const std::map<std::uint64_t, Told>& all() {
@@ -101,6 +107,7 @@ void print(const Teller::Told& told, const std::vector<std::string>& names, std:
     if (i < told.lines.size() && !known && chosen.size() < lines_of_event_max) chosen.push_back(i);
   };
   choose(0);
+  for (std::size_t back = 1; told.dropped > 0 && back < lines_of_event_max; ++back) choose(told.lines.size() - back);
   for (std::size_t i = 0; i < told.lines.size(); ++i) {
     if (speaks_of(told.lines[i], names)) choose(i);
   }
@@ -108,7 +115,8 @@ void print(const Teller::Told& told, const std::vector<std::string>& names, std:
   std::sort(chosen.begin(), chosen.end());
   for (const std::size_t i : chosen) absl::StrAppend(&out, "\n", std::string(16, ' '), cut(told.lines[i]));
   if (chosen.size() < told.lines.size()) {
-    absl::StrAppend(&out, "\n", std::string(16, ' '), "and ", told.lines.size() - chosen.size(), " more");
+    absl::StrAppend(&out, "\n", std::string(16, ' '), "and ", told.dropped + told.lines.size() - chosen.size(),
+                    told.dropped > 0 ? " more, which --trace prints" : " more");
   }
   out += '\n';
 }

@@ -44,6 +44,9 @@ Head split_head(std::string_view whole) {
 
 // Of the run itself, by its word; none: it is a mark.
 std::uint64_t reached(const std::string& name, const Report& report) {
+  for (const Report::Checks& checks : report.checks) {
+    if (name == absl::StrCat("I", checks.number)) return checks.count;
+  }
   if (name == "accepted") return report.accepted;
   if (name == "delivered") return report.delivered;
   if (name == "crashes") return report.crashes;

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "proto/client.pb.h"
 
@@ -49,12 +50,25 @@ bool is_listed(const Field& field, std::span<const std::string_view> names) {
   return std::ranges::any_of(names, [&](std::string_view name) { return field.full_name().ends_with(name); });
 }
 
+// Prints one line. Bytes are hexadecimal, like the IDs in the HTTP API.
+struct Printer : google::protobuf::TextFormat::Printer {
+  struct Values : google::protobuf::TextFormat::FastFieldValuePrinter {
+    void PrintBytes(const std::string& bytes, google::protobuf::TextFormat::BaseTextGenerator* out) const override {
+      out->PrintString(absl::BytesToHexString(bytes));
+    }
+  };
+
+  Printer() {
+    SetSingleLineMode(true);
+    SetDefaultFieldValuePrinter(std::make_unique<Values>().release());
+  }
+};
+
 // A singular field has the index -1.
 std::string value_of(const Message& message, const Field& field, int index) {
   if (index < 0 && field.has_presence() && !field.is_required() && !message.GetReflection()->HasField(message, &field))
     return "absent";
-  google::protobuf::TextFormat::Printer printer;
-  printer.SetSingleLineMode(true);
+  Printer printer;
   std::string text;
   printer.PrintFieldValueToString(message, &field, index, &text);
   return text;
@@ -149,8 +163,7 @@ void require_equal(const std::string& what, const Message& expected, const Messa
 }
 
 std::string text_of(const Message& message) {
-  google::protobuf::TextFormat::Printer printer;
-  printer.SetSingleLineMode(true);
+  Printer printer;
   printer.SetTruncateStringFieldLongerThan(80);
   std::string text;
   printer.PrintToString(message, &text);

@@ -65,8 +65,8 @@ void LiveUpdates::check_presence(const State& state, const Account& reader) {
             " gets the hidden presence of ", user.handle());
     presence.is_watched &= is_shown && user.privacy.presence() == presence.audience;
     presence.steps_wrong = presence.is_watched && presence.is_online != user.is_online() ? presence.steps_wrong + 1 : 0;
-    require(presence.steps_wrong < 3, reader.handle(), " is not told that the presence of ", user.handle(),
-            " has changed");
+    require(presence.steps_wrong < 3, reader.handle(), " has not been told for three steps that ", user.handle(),
+            user.is_online() ? " is online" : " is offline");
   }
 }
 

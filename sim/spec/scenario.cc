@@ -70,6 +70,7 @@ class Runner {
   void run() {
     commit(state_, LoggedLevel{levels::newest});
     commit(state_, LoggedCheck{});  // A level applies from the next entry on.
+    state_.trace = scenario_.trace;
     state_.policy = first_policy(dice_);
     state_.limits_strangers = !scenario_.is_cluster && dice_.chance(500'000);
     Testbed testbed(state_, dice_, scenario_.is_cluster ? 3 : 1);
@@ -89,7 +90,7 @@ class Runner {
   [[nodiscard]] std::string describe_request() const {
     if (request_.operation == nullptr) return outcome_.requests == 0 ? "the start" : "the end";
     const Login* login = request_.login;
-    const std::string caller = login != nullptr ? absl::StrCat(state_.accounts.at(login->user).handle(), ".", login->id)
+    const std::string caller = login != nullptr       ? state_.name_of({login->user, login->id})
                                : request_.is_operator ? "the operator"
                                                       : "nobody";
     return absl::StrCat("request ", outcome_.requests, request_.first_response ? ", a retry," : "", " by ", caller,
@@ -126,8 +127,7 @@ class Runner {
     if (dice_.chance(250'000)) testbed.change_audience(request_.conversation);
     request_ = generator_.next();
     ++outcome_.requests;
-    if (has_losses_ && 2 * outcome_.requests > scenario_.requests && has_lasting_effect(*request_.operation) &&
-        dice_.chance(600'000)) {
+    if (has_losses_ && outcome_.requests > 180 && has_lasting_effect(*request_.operation) && dice_.chance(600'000)) {
       if (scenario_.trace) scenario_.trace("updates are lost");
       testbed.lose_updates();
     }
@@ -177,8 +177,7 @@ class Runner {
     outcome_.node_steps = testbed.node_steps();
     for (const auto& [id, frames] : seen.frames) {
       if (frames.frames_size() + due.frames[id].frames_size() == 0) continue;
-      const std::string session =
-          absl::StrCat("the session of ", state_.accounts.at(id.first).handle(), ".", id.second, ": ");
+      const std::string session = "the session of " + state_.name_of(id) + ": ";
       is_lossy ? require_repaired(session, due.frames[id], frames) : require_equal(session, due.frames[id], frames);
     }
     require_delivered("the webhook with the secret ", due.webhooks, seen.webhooks);

@@ -222,11 +222,17 @@ struct State {
   std::vector<api::AuditEntry> audit;
   std::vector<std::int64_t> failed_logins_ms;
   api::Retention retention;
-  std::map<std::string, std::string> secrets;  // that clients have chosen, by hash
+  std::map<std::string, std::string> secrets;     // that clients have chosen, by hash
+  std::function<void(const std::string&)> trace;  // may be empty
   Deliveries due;
   std::vector<UserId> reviews_due;  // inactive users who have joined a group in this step
   // The sender of a stored event. It is consulted only for the order of two jobs that race.
   std::function<UserId(const ConversationId&, Seq)> sender_in_log;
+
+  // Such as "ana.2" for the second login of the user ana.
+  [[nodiscard]] std::string name_of(LoginId id) const {
+    return accounts.at(id.first).handle() + "." + std::to_string(id.second);
+  }
 
   template <class Predicate>
   [[nodiscard]] Account* find_account(const Predicate& matches) {

@@ -203,12 +203,15 @@ Response Testbed::connect(Login& login) {
   hello.mutable_hello()->set_can_rewind(true);
   Response response = exchange(client, hello);
   login.is_connected = response.error.code() == client::OK;
+  if (state_.trace)
+    state_.trace(absl::StrCat(state_.name_of({login.user, login.id}), " connects to node ", client.node));
   if (login.is_connected) sessions_[{login.user, login.id}] = {client};
   cluster_.run_for(milliseconds(1));
   return response;
 }
 
 void Testbed::disconnect(LoginId id) {
+  if (state_.trace) state_.trace(state_.name_of(id) + " disconnects");
   sessions_changed_ms_ = state_.now_ms;
   const testing::Client client = sessions_.extract(id).mapped().client;
   state_.accounts.at(id.first).logins.at(id.second).is_connected = false;
@@ -283,10 +286,11 @@ Response Testbed::send(const Request& request) {
   return response;
 }
 
-void Testbed::collect_frames(Session& session, client::ServerMessage& out) {
+void Testbed::collect_frames(LoginId id, Session& session, client::ServerMessage& out) {
   const std::vector<client::ServerFrame>& received = cluster_.received(session.client);
   for (; session.frames_read < received.size(); ++session.frames_read) {
     const client::ServerFrame& frame = received[session.frames_read];
+    if (state_.trace && frame.request_id() == 0) state_.trace(state_.name_of(id) + " gets " + text_of(frame));
     const bool is_taken = session.updates.take(frame);
     if (frame.request_id() != 0) {
       require(std::exchange(session.answered_id, frame.request_id()) < frame.request_id(),
@@ -315,7 +319,7 @@ Deliveries Testbed::finish_step() {
       require(!cluster_.closed(session.client), "the session of a valid login is closed");
       require(!gaps_.contains({session.client.node, shard_of(id.first, cluster_.shards())}),
               "a node does not notice that it has missed an update");
-      collect_frames(session, seen_.frames[id]);
+      collect_frames(id, session, seen_.frames[id]);
       session.updates.check_step(state_, state_.accounts.at(id.first), is_lossy);
       continue;
     }

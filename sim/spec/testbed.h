@@ -68,7 +68,7 @@ class Testbed {
   [[nodiscard]] std::size_t elections() const;
   void drain(std::size_t node);
   void stay_down();
-  void collect_frames(Session& session, client::ServerMessage& out);
+  void collect_frames(LoginId id, Session& session, client::ServerMessage& out);
 
   State& state_;
   Dice& dice_;

@@ -178,6 +178,7 @@ void Testbed::restore() {
 
 void Testbed::start_nodes(std::size_t first, std::size_t last) {
   for (std::size_t node = first; node <= last; ++node) {
+    if (state_.trace) state_.trace(absl::StrCat("node ", node, " starts"));
     cluster_.restart(node);
     cluster_.store(node).evict_all();
   }
