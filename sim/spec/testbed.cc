@@ -70,7 +70,7 @@ testing::Login credentials_of(const Login& login) {
 }  // namespace
 
 Testbed::Testbed(State& state, Dice& dice, std::size_t nodes)
-    : state_(state), dice_(dice), cluster_(nodes, {3}, limits_of_scenario(state, dice)) {
+    : state_(state), dice_(dice), limits_(limits_of_scenario(state, dice)), cluster_(nodes, {3}, limits_) {
   cluster_.client_address = client_address;
   cluster_.link_time = Duration{20'000};
   cluster_.on_external_work = [this](const std::string& bytes) {

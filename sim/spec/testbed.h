@@ -72,6 +72,7 @@ class Testbed {
 
   State& state_;
   Dice& dice_;
+  const Limits limits_;
   testing::Nodes cluster_;
   AlteredCommands commands_{dice_};
   std::map<LoginId, Session> sessions_;

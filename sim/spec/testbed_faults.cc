@@ -67,8 +67,9 @@ void Testbed::check_prefetches() {
       kinds.insert(keys::parse(reads[next]).value().kind);
     for (const keys::Kind kind : kinds) {
       if (kind == Event || kind == Former || kind == Record || state_.now_ms <= disturbed_until_ms_) continue;
-      require(++waits_[{node, kind}] < 4, "a node keeps waiting for its disk to read rows of keys::Kind ",
-              static_cast<int>(kind));
+      // A small overlay can also evict a row between the prefetch and the entry.
+      require(++waits_[{node, kind}] < (limits_.overlay_bytes_max < Limits::bench().overlay_bytes_max ? 12 : 4),
+              "a node keeps waiting for its disk to read rows of keys::Kind ", static_cast<int>(kind));
     }
     if (dice_.chance(200'000)) cluster_.store(node).evict_all();
   }

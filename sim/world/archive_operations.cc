@@ -93,6 +93,7 @@ void Archives::perform_with_faults(std::uint32_t process, const std::shared_ptr<
   // the archive in the real one, and what went to the mount point is lost.
   if (mount_point_.marker) {
     last_loss_ = now();
+    world_.verifications.start();
     for (const auto& [path, object] : mount_point_.objects) harm(path);
     destination_.marker = destination_.marker.value_or(backup::Layout::Segments);
   }

@@ -177,6 +177,7 @@ void Archives::begin_fault(const Item& item) {
 
 void Archives::harm(const std::string& path) {
   last_loss_ = now();
+  world_.verifications.start();
   // Without the record of its loss, a file's first part counts as missing.
   world_.verifications.harmed(path.ends_with(".lost") ? path.substr(0, path.rfind('.')) + ".0" : path);
 }

@@ -91,8 +91,12 @@ void ClusterTap::look_at_group(ShardId shard, const LogEntry& entry, std::vector
   if (entry.type != EntryType::Change || !group.ParseFromString(*entry.payload)) return;
   for (const peer::Server& server : group.servers()) {
     const ReplicaId replica(server.replica());
-    if (server.role() != peer::Server::VOTER || !world_.stores.stands(replica)) continue;
+    if (server.role() != peer::Server::VOTER) continue;
     const auto node = static_cast<std::uint32_t>(node_of(replica).value() - 1);
+    // A learner can lose its store while its promotion is being committed.
+    if (world_.stores.awaits_replacement(node, world_.operators.map()))
+      facts.emplace_back(ReplicaLost{node, shard, true});
+    if (!world_.stores.stands(replica)) continue;
     world_.stores.taken_in(node, shard);
     facts.emplace_back(ReplicaLost{node, shard, false});
   }

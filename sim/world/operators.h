@@ -20,6 +20,7 @@ class Operators : public Part {
   void vanish(const Item& item);
   void map_kept(const state::ClusterMap& kept);  // by some process
 
+  [[nodiscard]] const state::ClusterMap& map() const { return map_; }
   [[nodiscard]] const wire::Cells& cells() const { return placement_.cells(); }  // of the newest map
   // What is still under way, or left undone; empty: nothing.
   [[nodiscard]] std::string unsettled() const;

@@ -45,6 +45,7 @@ bool is_needed_for_archive(const Contents& contents, const std::string& path) {
     if (!range.path.starts_with("archive/")) return false;
     const std::vector<std::uint64_t> bundle = numbers_in(range.path);
     if (own.size() < 2 || own[0] != bundle[0] || own[1] != bundle[1]) return false;
+    if (!contents.listed_bundles.contains({bundle[0], bundle[1], bundle.back()})) return false;
     return range.path == path || path.starts_with("catalog/head-") ||
            (path.ends_with(".index") && own.back() == bundle.back() / backup::bundles_per_page);
   };
@@ -63,6 +64,8 @@ void check_findings(Cluster& cluster, Dice& dice, const Contents& healthy, const
   if (is_missing && (!path.starts_with("files/") || destination.list("log/").empty())) check_list(cluster, dice);
   const std::optional<backup::Findings> found = verify(destination, dice);
   require(found.has_value() && found->recorded.ok(), "`verify` has no verdict");
+  // Without the segment that has filled a recorded gap, the first layout shows only that gap.
+  if (is_missing && path.starts_with("log/") && is_fatal && !found->gaps.empty()) return;
   require(found->fatal.empty() != is_fatal, is_fatal ? "`verify` passes" : "`verify` fails");
   require(found->file_objects == destination.list("files/").size() && found->gaps.empty(),
           "`verify` miscounts attachments or gaps");
@@ -197,7 +200,8 @@ void check_pruned(const Cluster& cluster, const Contents& before, std::uint64_t 
   for (const auto& [id, shard] : after.shards) {
     for (const StoredRange& range : shard.ranges) require(needed.contains(range.path), "pruning has kept ", range.path);
   }
-  require(after.restorable() == before.restorable(), "pruning has moved the recovery point");
+  const bool has_expired = before.restorable() < cluster.now.wall.ms - cluster.settings.keep_ms;
+  require(after.restorable() == before.restorable() || has_expired, "pruning has moved the recovery point");
   std::map<std::uint64_t, int> idle_streams;  // by node
   for (const std::string& stream : cluster.destination.list("catalog/head-")) {
     const auto next = needed.lower_bound("archive/" + stream + "/");

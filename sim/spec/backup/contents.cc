@@ -47,7 +47,8 @@ Contents::Contents(const Cluster& cluster) : cluster_(cluster) {
 
 void Contents::read_object(const std::string& path, const std::string& content) {
   if (backup::format::BundleTable table; path.starts_with("archive/")) {
-    if (backup::format::Page page; path.ends_with(".index") && page.ParseFromString(content)) return read_page(page);
+    if (backup::format::Page page; path.ends_with(".index") && page.ParseFromString(content))
+      return read_page(numbers_in(path).at(0), numbers_in(path).at(1), page);
     if (!table.ParseFromString(content)) return;
     for (const auto& extent : table.extents())
       shards[ShardId(extent.shard())].ranges.push_back(
@@ -77,8 +78,9 @@ void Contents::read_object(const std::string& path, const std::string& content) 
 }
 
 // A page keeps the watermarks of its bundles, even of those that are pruned or lost.
-void Contents::read_page(const backup::format::Page& page) {
+void Contents::read_page(std::uint64_t node, std::uint64_t run, const backup::format::Page& page) {
   for (const backup::format::BundleTable& table : page.tables()) {
+    listed_bundles.insert({node, run, table.number()});
     for (const auto& extent : table.extents())
       shards[ShardId(extent.shard())].watermarks.push_back({extent.last(), extent.time_ms()});
   }
@@ -88,7 +90,7 @@ void Contents::read_page(const backup::format::Page& page) {
 void Contents::read_head(std::uint64_t node, std::uint64_t run, const backup::format::StreamHead& head) {
   for (const auto& watermark : head.watermarks().heads())
     shards[ShardId(watermark.shard())].watermarks.push_back({watermark.index(), watermark.time_ms()});
-  read_page(head.page());
+  read_page(node, run, head.page());
   if (run == 0 && cluster_.destination.marker == backup::Layout::Bundles) return;
   if (Writer& writer = writers_[node]; run >= writer.run) writer = {run, head};
 }

@@ -58,6 +58,9 @@ class Contents {
   std::map<std::uint64_t, StoredBackup> backups;
   std::map<ShardId, StoredShard> shards;
 
+  // By node, run and number. No page lists a bundle whose write seemed to fail.
+  std::set<std::array<std::uint64_t, 3>> listed_bundles;
+
  private:
   struct Writer {
     std::uint64_t run = 0;
@@ -65,7 +68,7 @@ class Contents {
   };
 
   void read_object(const std::string& path, const std::string& content);
-  void read_page(const backup::format::Page& page);
+  void read_page(std::uint64_t node, std::uint64_t run, const backup::format::Page& page);
   void read_head(std::uint64_t node, std::uint64_t run, const backup::format::StreamHead& head);
   void read_snapshot(std::uint64_t id, const StoredBackup& stored, ShardId shard);
   [[nodiscard]] bool has_files(const std::vector<backup::FileRef>& files) const;

@@ -284,7 +284,12 @@ class BackupRunner {
     if (prune == nullptr || prune->oldest == 0) return cluster_.perform(process, operation, cluster_.destination);
     const Contents before(cluster_);
     cluster_.destination.prune(prune->oldest);
-    if (is_informed() && before.backups.at(prune->oldest).started_ms > timeline_.harmed_ms) {
+    // Pruning waits while the oldest backup to keep is faulty. An attachment may have been damaged before that began.
+    backup::format::Damage damage;
+    if (const auto record = cluster_.destination.get(backup::damage_path); record.ok())
+      damage.ParseFromString((*record)->content);
+    const bool is_faulty = std::ranges::count(damage.items(), prune->oldest, &backup::format::Damage::Item::backup) > 0;
+    if (is_informed() && !is_faulty && before.backups.at(prune->oldest).started_ms > timeline_.harmed_ms) {
       check_pruned(cluster_, before, prune->oldest);
       const auto is_left = [](const auto& object) {
         return object.first == backup::damage_path || (object.second.is_damaged && !object.first.starts_with("files/"));
