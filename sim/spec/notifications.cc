@@ -49,6 +49,17 @@ void preview_content(const client::Payload& payload, Push::Chat& out) {
   if (!text.empty()) out.set_text(text.size() > 200 ? text.substr(0, 197) + "…" : text);
 }
 
+// After a withheld edit, the two members see different edit histories. Both get a Head instead of the next edit.
+bool is_seen_differently(const State& state, const ConversationId& id, Seq seq) {
+  const Model::Event& edit = *state.model.event(id, seq);
+  if (edit.about_kind != client::About::EDIT || edit.withheld) return false;
+  for (Seq earlier = edit.about; earlier < seq; earlier = earlier.next()) {
+    const Model::Event& event = *state.model.event(id, earlier);
+    if (event.withheld && event.about_kind == edit.about_kind && event.about == edit.about) return true;
+  }
+  return false;
+}
+
 void notify_of_message(State& state, Account& user, const ConversationId& id, Seq seq) {
   const auto notifies = [&](Seq one) {
     const Model::Event& event = *state.model.event(id, one);
@@ -90,7 +101,7 @@ void announce_event(State& state, const ConversationId& id, Seq seq) {
     client::ServerFrame frame;
     frame.mutable_push()->set_conversation(id.str());
     *frame.mutable_push()->mutable_event() = protocol_event(state, id, seq, reader);
-    expect_frame(state, reader, frame);
+    if (!is_seen_differently(state, id, seq)) expect_frame(state, reader, frame);
     if (user.is_bot() && user.is_active() && reader != event.sender) user.chats[id].backlog.insert(seq);
   }
 }
