@@ -305,6 +305,19 @@ TEST_P(NodeGates, who_may_not_be_added_is_invited_alike_for_every_reason) {
   EXPECT_EQ(w.history(eva, club).events_size(), 1) << "of her own coming";
 }
 
+TEST_P(NodeGates, a_repeated_invitation_is_pushed_because_it_leaves_the_pages_that_a_device_still_reads) {
+  const ConversationId club = ConversationId::group(w.ana.user, 1);
+  w.say(beto, adds_frame(7, client::NOBODY));
+  w.say(ana, change_frame(1, club, create_group("Club", {w.beto.user})));
+  const std::size_t before = w.nodes.received(beto, Body::kHead).size();
+  client::GroupChange again;
+  again.mutable_add()->add_users(w.beto.user.value());
+  w.say(ana, change_frame(2, club, again));
+  const auto heads = w.nodes.received(beto, Body::kHead);
+  ASSERT_EQ(heads.size(), before + 1);
+  EXPECT_TRUE(heads.back().head().is_invitation());
+}
+
 TEST_P(NodeGates, a_withdrawn_invitation_disappears_and_admits_nobody) {
   const ConversationId club = ConversationId::group(w.ana.user, 1);
   w.nodes.run_for(seconds(5));  // until the shards have raised their feature level

@@ -104,8 +104,10 @@ void merge_into_index(const ShardView& view, UserId user, const state::Account& 
     // Nobody is told of an entry without a head, but of its gate; with the head, then, of all that it holds.
     const bool is_more = before.head() == 0 || !of_events.covers(now_known);
     const client::Gate gate = gate_of(after, conversation);
-    const bool is_invited_anew = is_invitation(after) != is_invitation(before);
-    const bool gate_is_news = gate != gate_before(stored, conversation) || is_invited_anew;
+    // A new version hides the entry from a device that is paging through the index, so even a repetition is pushed.
+    const bool is_about_invitation = is_invitation(before) || after.invited() > after.head();
+    const bool gate_is_news =
+        gate != gate_before(stored, conversation) || is_about_invitation || (after.head() == 0 && gate != client::OPEN);
     effects.consequences.push_back(IndexMoved{user, conversation, now_known, is_more, now, after.hides(), gate,
                                               is_invitation(after), gate_is_news});
     // The review that followed the suspension could not find this group in the index.
