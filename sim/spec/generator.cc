@@ -301,6 +301,13 @@ Request Generator::next() {
     first.is_operator = true;
     return first;
   }
+  // The first step of a flow expires before a random choice would continue it.
+  if (may_observe_ && last_operation_->name.starts_with("begin_")) {
+    const auto second = std::ranges::find(operations_, "confirm_" + last_operation_->name.substr(6), &Operation::name);
+    if (second != operations_.end() && dice_.chance(600'000)) {
+      if (auto request = search(*second, {last_focus_.login})) return *std::move(request);
+    }
+  }
   if (may_observe_ && burst_left_ == 0 && dice_.chance(350'000)) {
     if (std::optional<Request> read = observe()) return *std::move(read);
   }
