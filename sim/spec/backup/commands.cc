@@ -128,9 +128,11 @@ void check_restores(Cluster& cluster, Dice& dice) {
     if (time_ms == 0) continue;
     for (const ShardId id : inventory.shard_ids()) {
       // `verify` has not read the entries that only older backups need.
-const auto has_unknown_damage = [&](const backup::Extent& one) { return !one.fault && !one.is_gap && cluster.destination.fault_at(one.path); };
-if (std::ranges::any_of(inventory.shards[id.value()].extents, has_unknown_damage)) continue;
-const Log& log = cluster.logs.at(id);
+      const auto has_unknown_damage = [&](const backup::Extent& one) {
+        return !one.fault && !one.is_gap && cluster.destination.fault_at(one.path);
+      };
+      if (std::ranges::any_of(inventory.shards[id.value()].extents, has_unknown_damage)) continue;
+      const Log& log = cluster.logs.at(id);
       std::uint64_t snapshot = 0;
       const std::uint64_t last = restore_shard(cluster, inventory.shards[id.value()], time_ms, snapshot);
       const auto due = static_cast<std::uint64_t>(std::ranges::lower_bound(log.entries, time_ms, {}, &Entry::time_ms) -
