@@ -14,6 +14,7 @@
 #include "sim/spec/reading.h"
 #include "sim/spec/row_damage.h"
 #include "sim/spec/sending.h"
+#include "sim/spec/stale_nodes.h"
 #include "sim/spec/testbed.h"
 
 namespace chasqui::sim::spec {
@@ -85,6 +86,7 @@ class Runner {
     testbed.check_altered_commands();
     if (dice_.chance(600'000)) check_cleanup(state_, testbed.cluster());
     check_row_damage(testbed.cluster(), dice_);
+    if (scenario_.is_cluster) outcome_.node_steps += check_stale_nodes(scenario_, dice_);
   }
 
   [[nodiscard]] std::string describe_request() const {
