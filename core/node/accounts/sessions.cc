@@ -307,8 +307,6 @@ void Sessions::tell_lacking(Shard& shard, const CatchUpPtr& list, std::vector<La
           state::Index row;
           if (done.results[i].rows.empty() || !row.ParseFromString(done.results[i].rows[0].value)) continue;
           const client::Gate gate = shard::gate_of(row, lacking[i].conversation);
-          const bool is_news = gate != client::OPEN || row.stance() != 0 || row.invited() > row.head();
-          if (row.head() == 0 && !is_news) continue;
           CHASQUI_MARK("lacking_head_told");
           if (node == config_.node) {
             const gateway::Standing standing{row.hides(), gate, shard::is_invitation(row), true};
