@@ -67,7 +67,7 @@ struct ApiExchange {
 
   client::Code code = client::UNAVAILABLE;
   client::ErrorDetails::Reason reason{};
-  bool is_at_limit = false;  // the refusal says when to try again
+  bool is_overloaded = false;  // the command expired in its shard's queue
   std::shared_ptr<const Message> response;
 };
 

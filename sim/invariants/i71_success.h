@@ -29,7 +29,7 @@ class RequestsSucceed : public Invariant {
       const bool follows_own_logout = error.message().starts_with("a Logout or RenewDevice request is pending");
       if (error.retry_after_ms() == 0 && !follows_own_logout) check_code(at, error.code(), error.message());
     } else if (const auto* response = std::get_if<ApiResponded>(&fact)) {
-      if (!response->exchange->is_at_limit) check_code(at, response->exchange->code, response->exchange->name());
+      if (!response->exchange->is_overloaded) check_code(at, response->exchange->code, response->exchange->name());
     } else if (const auto* file = std::get_if<FileGiven>(&fact)) {
       check_code(at, file->code, "a download");
     }
