@@ -14,6 +14,12 @@ inline void copy_shard(const MemStore& from, ShardId shard, MemStore::Rows& to) 
   to.insert(from.rows().lower_bound(keys::shard_begin(shard)), from.rows().lower_bound(keys::shard_end(shard)));
 }
 
+inline void copy_from_leader(Nodes& cluster, ShardId shard, MemStore::Rows& to) {
+  const std::size_t leader = cluster.leader_of(shard);
+  cluster.node(leader).write_rows();
+  copy_shard(cluster.store(leader), shard, to);
+}
+
 [[nodiscard]] inline restore::State restorable(MemStore& store, const wire::Cells& cells) {
   return {store, [&store](const RangeRead& range) { return store.read(range); }, cells.first_count(), cells};
 }

@@ -48,17 +48,6 @@ PlanOverrides where_it_shows(const Canary& canary, std::uint64_t seed, PlanOverr
   return overrides;
 }
 
-// The flags of `run` for the same plan.
-std::string flags_of(const PlanOverrides& plan) {
-  std::string flags = plan.cells ? " --cells" : plan.changing ? " --changing" : "";
-  if (plan.scenario == Scenario::IsolatedRegions) flags += " --isolated-regions";
-  if (plan.nodes) absl::StrAppend(&flags, " --nodes ", *plan.nodes);
-  if (plan.nodes_most) absl::StrAppend(&flags, "..", *plan.nodes_most);
-  if (plan.devices) absl::StrAppend(&flags, " --devices ", *plan.devices);
-  if (plan.seconds) absl::StrAppend(&flags, " --seconds ", *plan.seconds);
-  return flags;
-}
-
 // Most plans have no subscribers, and I51 does not require delivery after a clock jump.
 bool can_show(const Canary& canary, std::uint64_t seed, const PlanOverrides& overrides) {
   if (canary.plans != "push" && canary.plans != "archive" && !canary.plans.ends_with("scenario")) return true;
@@ -133,10 +122,11 @@ int run_seed(const Canary& canary, std::uint64_t seed, const PlanOverrides& over
   const std::string what = caught              ? absl::StrCat("I", found)
                            : found == by_crash ? std::string("I28")
                                                : std::string("NOT FOUND");
-  std::printf("%2d %-22s %-9s %5llu seeds %8.1f s of CPU  chasqui-sim run --seed %llu%s --canary %s\n", canary.number,
+  Options replay = options;
+  replay.overrides = where_it_shows(canary, seed, options.overrides);
+  std::printf("%2d %-22s %-9s %5llu seeds %8.1f s of CPU  chasqui-sim run %s --canary %s\n", canary.number,
               std::string(canary.name).c_str(), what.c_str(), static_cast<unsigned long long>(runs), cpu,
-              static_cast<unsigned long long>(seed), flags_of(where_it_shows(canary, seed, options.overrides)).c_str(),
-              std::string(canary.name).c_str());
+              replay.plan_words(seed).c_str(), std::string(canary.name).c_str());
   std::fflush(stdout);
   ::_exit(found == nobody ? 1 : 0);
 }

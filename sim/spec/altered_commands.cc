@@ -98,9 +98,8 @@ void AlteredCommands::record(const LogAppend& append) {
 
 void AlteredCommands::check(testing::Nodes& cluster) const {
   for (const auto& [id, samples] : samples_) {
-    cluster.node(cluster.leader_of(id)).write_rows();
     testing::MemStore::Rows rows;
-    testing::copy_shard(cluster.store(cluster.leader_of(id)), id, rows);
+    testing::copy_from_leader(cluster, id, rows);
     testing::MemStore store;
     testing::MemStore other_store;
     store.set_rows(rows);

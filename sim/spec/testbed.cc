@@ -21,7 +21,7 @@ Limits limits_of_scenario(const State& state, Dice& dice) {
   limits.idle_timeout_ms = day_ms;
   limits.clock_jump_ms_max = day_ms;  // These nodes do not save their clocks at a restart.
   limits.heartbeat_ms = 300;
-  limits.election_timeout_ms = election_timeout_ms;
+  limits.election_timeout_ms = 1'500;
   if (dice.chance(500'000)) limits.page_events_max = 8;
   if (dice.chance(300'000)) limits.overlay_bytes_max = 4'096;
   if (dice.chance(300'000)) limits.feed_kept_event_bytes_max = 0;

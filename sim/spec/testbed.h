@@ -13,8 +13,6 @@
 
 namespace chasqui::sim::spec {
 
-inline constexpr std::int64_t election_timeout_ms = 1'500;
-
 class Testbed {
  public:
   Testbed(State& state, Dice& dice, std::size_t nodes);

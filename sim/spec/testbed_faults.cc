@@ -98,8 +98,8 @@ void Testbed::drain(std::size_t node) {
 
 // The others know that the node is dead, so they wait only for the end of its leases.
 void Testbed::stay_down() {
-  const std::int64_t lease_left_ms =
-      std::max<std::int64_t>(raft_active_ms_ + election_timeout_ms - cluster_.now().wall.ms, 0);
+  const std::int64_t lease_left_ms = std::max<std::int64_t>(
+      raft_active_ms_ + static_cast<std::int64_t>(limits_.election_timeout_ms) - cluster_.now().wall.ms, 0);
   require(cluster_.run_until_ready(milliseconds(lease_left_ms + 700)),
           "the shards of a dead node get no leader in time");
   const std::size_t before = elections();
@@ -160,11 +160,7 @@ void Testbed::restore() {
   allow_repairs();
   const wire::Cells cells = cluster_.placement(1).cells();
   testing::MemStore::Rows rows;
-  for (const ShardId shard : cells.shards()) {
-    const std::size_t leader = cluster_.leader_of(shard);
-    cluster_.node(leader).write_rows();
-    testing::copy_shard(cluster_.store(leader), shard, rows);
-  }
+  for (const ShardId shard : cells.shards()) testing::copy_from_leader(cluster_, shard, rows);
   testing::MemStore restored;
   testing::MemStore latest_rows;
   restored.set_rows(rows);

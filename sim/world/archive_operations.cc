@@ -92,8 +92,7 @@ void Archives::perform_with_faults(std::uint32_t process, const std::shared_ptr<
   // A node that has never used its destination cannot tell a bare mount point from a new one. The operator then starts
   // the archive in the real one, and what went to the mount point is lost.
   if (mount_point_.marker) {
-    last_loss_ = now();
-    world_.verifications.start();
+    record_loss();
     for (const auto& [path, object] : mount_point_.objects) harm(path);
     destination_.marker = destination_.marker.value_or(backup::Layout::Segments);
   }

@@ -175,9 +175,13 @@ void Archives::begin_fault(const Item& item) {
   }
 }
 
-void Archives::harm(const std::string& path) {
+void Archives::record_loss() {
   last_loss_ = now();
   world_.verifications.start();
+}
+
+void Archives::harm(const std::string& path) {
+  record_loss();
   // Without the record of its loss, a file's first part counts as missing.
   world_.verifications.harmed(path.ends_with(".lost") ? path.substr(0, path.rfind('.')) + ".0" : path);
 }
@@ -213,8 +217,7 @@ void Archives::end_fault(const Item& item) {
   }
   older_copy_->head_versions_max = destination_.head_versions_max;
   destination_ = *std::exchange(older_copy_, std::nullopt);
-  world_.verifications.start();
-  last_loss_ = now();
+  record_loss();
 }
 
 void Archives::heal() {

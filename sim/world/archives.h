@@ -81,6 +81,7 @@ class Archives : public Part {
   void follow_archiver(std::uint32_t process);
 
   void harm_objects(const Item& item);
+  void record_loss();
   void harm(const std::string& path);
 
   // archive_operations.cc
