@@ -83,7 +83,9 @@ void Gateway::send_counts(Now now, Session& session, const client::Head& counts,
   const auto conversation = ConversationId::parse(counts.conversation());
   if (!conversation || session.state != Session::State::Live || session.behind) return;
   CHASQUI_MARK("counts_sent_with_response");
-  session.pushed.note(*conversation, Seq(), {}, beside_events({0, counts.read(), counts_of(counts)}));
+  // A former member's counts omit the number of messages, so the session still needs those of the index.
+  if (counts.messages() != 0)
+    session.pushed.note(*conversation, Seq(), {}, beside_events({0, counts.read(), counts_of(counts)}));
   client::ServerFrame frame;
   *frame.mutable_head() = counts;
   if (CHASQUI_CANARY("counts_noted_not_sent")) return;

@@ -433,6 +433,23 @@ TEST_F(GatewayTest, what_is_recounted_later_does_not_put_an_earlier_gate_over_a_
   EXPECT_EQ(sent(1).back().head().read(), 1U);
 }
 
+TEST_F(GatewayTest, the_counts_in_a_response_to_a_former_member_do_not_replace_those_of_the_index) {
+  log_in(1, 7);
+  const ConversationId group = ConversationId::group(UserId(8), 1);
+  client::Event own_message;
+  own_message.set_seq(4);
+  gateway.push(now, UserId(7), group, Seq(4), own_message.SerializeAsString(), out);
+  client::Acked acked;
+  acked.mutable_counts()->set_conversation(group.str());
+  acked.mutable_counts()->set_read(2);
+  acked.mutable_counts()->set_messages_read(2);
+  gateway.acked(now, SessionId(1), 5, acked, out);
+  gateway.head_moved(now, UserId(7), group, {{4, 2, {3, 2, 0, 0}}, Version(10), {}}, true, out);
+  now.mono = now.mono + seconds(2);
+  gateway.tick(now, out);
+  EXPECT_EQ(sent(1).back().head().messages(), 3U);
+}
+
 TEST_F(GatewayTest, a_gate_that_opened_while_a_device_was_away_is_told_though_its_row_moves_between_two_pages) {
   log_in(1, 7);
   const ConversationId both = ConversationId::direct(UserId(7), UserId(8));
