@@ -1,6 +1,7 @@
 // The rules for reading a conversation, and for its receipts.
 #include <string>
 
+#include "sim/spec/accounts.h"
 #include "sim/spec/reading.h"
 #include "sim/spec/rules/rules.h"
 #include "sim/spec/sending.h"
@@ -177,6 +178,9 @@ void frames::ack(Step& step, const client::ClientFrame& frame, client::ServerFra
   const ConversationId id = ConversationId::parse(frame.ack().conversation()).value_or(ConversationId());
   // Any other Ack has no response.
   step.assume(step.state.model.head(id) && step.state.model.has_part(id, step.caller_id()));
+  // The server may batch an Ack until after the login has expired.
+  const std::int64_t expires_ms = expiry_ms(step.state, *step.login);
+  step.assume(expires_ms == 0 || expires_ms > step.state.now_ms + step_ms);
   step.accept();
   commit(step.state, LoggedMark{id, step.caller_id(), Seq(frame.ack().delivered_seq()), Seq(frame.ack().read_seq()),
                                 !step.caller().privacy.read_receipts()});
