@@ -45,6 +45,20 @@ def _attribute(kind: int, value: bytes) -> bytes:
     return struct.pack("!HH", kind, len(value)) + value + bytes(-len(value) % 4)
 
 
+_used_sources: set[tuple[str, int]] = set()
+
+
+def _new_socket(kind: int, source: str) -> socket.socket:
+    """The relay identifies a UDP session by its source, so a reused port would inherit the user of a closed client."""
+    while True:
+        candidate = socket.socket(type=kind)
+        candidate.bind((source, 0))
+        if candidate.getsockname() not in _used_sources:
+            _used_sources.add(candidate.getsockname())
+            return candidate
+        candidate.close()
+
+
 class TurnClient:
     """One connection to a relay. Each request returns OK or the relay's error code."""
 
@@ -54,9 +68,8 @@ class TurnClient:
         self.challenge: dict[int, bytes] = {}
         self.response: dict[int, bytes] = {}
         self.transaction = b""
-        self.socket = socket.socket(type=kind)
+        self.socket = _new_socket(kind, source)
         self.socket.settimeout(timeout_s)
-        self.socket.bind((source, 0))
         self.socket.connect(server)
 
     def __enter__(self) -> "TurnClient":
