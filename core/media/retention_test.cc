@@ -56,6 +56,32 @@ TEST_F(Retention, nothing_is_deleted_if_the_scan_skips_a_reference) {
   EXPECT_TRUE(ObjectCollector({}).pass({}, ShardId(), {{used, RaftIndex(10)}}, read).empty());
 }
 
+TEST_F(Retention, without_checksums_a_scan_reads_every_page_and_rejects_a_malformed_row) {
+  testing::MemStore::Rows rows{{key, ""}};
+  for (std::uint64_t user = 2; user < 2'500; ++user)
+    rows[keys::blob(ShardId(), std::string(32, 'a'), ConversationId::direct(UserId(1), UserId(user)))];
+  store.set_rows(rows);
+  EXPECT_EQ(two_passes(), (FileSweep::Files{{unused, 0}}));
+  for (const std::string& damaged : {key, keys::numbers(ShardId()), key + "x"}) {
+    testing::MemStore::Rows with_damage = rows;
+    with_damage[damaged] = damaged.size() > key.size() ? "" : "\xff";
+    store.set_rows(with_damage);
+    EXPECT_TRUE(two_passes().empty());
+  }
+}
+
+TEST_F(Retention, the_grace_period_of_an_object_restarts_after_a_pass_that_does_not_find_it_unused) {
+  ObjectCollector collector(seconds(10));
+  const ObjectCollector::Object object{unused, RaftIndex(11)};
+  const auto due_at = [&](std::int64_t time_s, const ObjectCollector::Object& candidate) {
+    return collector.pass(MonoTime() + seconds(time_s), ShardId(), {candidate}, read).size();
+  };
+  EXPECT_EQ(due_at(0, object), 0U);
+  EXPECT_EQ(due_at(5, {used, RaftIndex(10)}), 0U);
+  EXPECT_EQ(due_at(10, object), 0U);
+  EXPECT_EQ(due_at(20, object), 1U);
+}
+
 TEST_F(Retention, no_file_is_deleted_while_a_replica_is_behind) {
   permit.are_replicas_current = false;
   EXPECT_TRUE(two_passes().empty());

@@ -96,6 +96,15 @@ TEST(Files, knowing_a_hash_gives_nothing_to_a_stranger) {
   EXPECT_EQ(t.fetch(thief, 1, "llama"), "UNAUTHENTICATED");
 }
 
+TEST(Files, only_a_member_may_begin_an_upload_to_a_group) {
+  House t;
+  const ConversationId group = ConversationId::group(t.ana.user, 1);
+  t.world.send_frame(t.world.connect(t.ana), testing::change_frame(1, group, testing::create_group("Club", {})));
+  t.world.run();
+  EXPECT_EQ(code_name(t.world.call(t.ana, UploadCall{group, 1'000}).code), "OK");
+  EXPECT_EQ(code_name(t.world.call(t.carla, UploadCall{group, 1'000}).code), "PERMISSION_DENIED");
+}
+
 TEST(Files, who_has_brought_much_waits_and_so_does_a_conversation) {
   constexpr std::uint64_t mib = 1024 * 1024;
   Limits limits;
@@ -148,6 +157,32 @@ TEST(Files, what_is_deleted_is_fetched_by_nobody_any_more) {
   t.world.run();
   ASSERT_EQ(t.accepted(phone), 2U);
   EXPECT_EQ(t.fetch(t.beto, 1, "llama"), "NOT_FOUND");
+}
+
+TEST(Files, a_message_that_has_expired_by_an_unconfirmed_clock_is_hidden_until_the_clock_is_corrected) {
+  testing::Nodes world(1);
+  const Login ana = world.provision("ana");
+  const ConversationId chat = ConversationId::direct(ana.user, world.provision("beto").user);
+  const testing::Client phone = world.connect(1, ana);
+  world.give_blob(1, hash_of("llama"));
+  ASSERT_EQ(world.call(1, ana, KeepCall{chat, hash_of("llama"), 5}).code, 0U);
+  client::Payload timer;
+  timer.mutable_timer()->set_seconds(3'600);
+  world.send_frame(phone, testing::payload_frame(1, chat, timer));
+  world.send_frame(phone, picture_frame(2, chat, "llama"));
+  world.run_for(seconds(1));
+  for (const bool is_ahead : {true, false}) {
+    world.clock_ahead_ms[1] = is_ahead ? 1'000'000'000 : 0;
+    world.send_frame(phone, testing::history_frame(7, chat, 1));
+    world.run_for(seconds(1));
+    const client::HistoryPage page = world.received(phone, Body::kHistory).at(is_ahead ? 0 : 1).history();
+    ASSERT_EQ(page.events_size(), 1);
+    EXPECT_EQ(page.events(0).expired(), is_ahead);
+    EXPECT_EQ(page.events(0).payload().empty(), is_ahead);
+    EXPECT_EQ(page.events(0).blobs().empty(), is_ahead);
+    EXPECT_EQ(code_name(world.call(1, ana, DownloadCall{chat, Seq(2), hash_of("llama")}).code),
+              is_ahead ? "NOT_FOUND" : "OK");
+  }
 }
 
 TEST(Files, what_nobody_names_is_forgotten_after_a_day) {
