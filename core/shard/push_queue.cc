@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/levels.h"
 #include "core/shard/chat_row.h"
 #include "core/shard/effects.h"
 #include "core/shard/gates.h"
@@ -30,6 +31,8 @@ void append_push_item(records::PushQueue::Item item, bool is_muted, records::Pus
   if (earlier != items.end()) {
     if (!is_muted) item.set_after(earlier->after());
     item.set_mentions_after(std::min(item.mentions_after(), earlier->mentions_after()));
+    const bool are_counted = item.new_mentions() != 0 && earlier->new_mentions() != 0;
+    item.set_new_mentions(are_counted ? item.new_mentions() + earlier->new_mentions() : 0);
     if (earlier->is_join_requested()) item.set_is_join_requested(true);
     items.erase(earlier);
   }
@@ -67,6 +70,7 @@ void PushUpdate::add(const ConversationId& conversation, const state::Index& bef
   item.set_after(is_muted ? after.head() : before.head());
   // The count of a mention can arrive after its head.
   item.set_mentions_after(is_muted && after.mentions() > before.mentions() ? after.read() : before.head());
+  if (is_muted && view_.level() >= levels::new_mentions) item.set_new_mentions(after.mentions() - before.mentions());
   items_.emplace_back(std::move(item), is_muted);
 }
 

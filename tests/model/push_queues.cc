@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/levels.h"
 #include "core/shard/push_queue.h"
 
 namespace chasqui::model {
@@ -23,7 +24,7 @@ bool needs_queue_item(const sim::Model& model, UserId user, const ConversationId
 }  // namespace
 
 void PushQueues::add(const sim::Model& model, UserId user, const ConversationId& id,
-                     const sim::Model::IndexEntry& before, LogTime now) {
+                     const sim::Model::IndexEntry& before, LogTime now, std::uint32_t level) {
   const sim::Model::IndexEntry after = model.index_entry(user, id);
   const bool has_news = needs_queue_item(model, user, id, before);
   const bool is_join_requested =
@@ -37,7 +38,10 @@ void PushQueues::add(const sim::Model& model, UserId user, const ConversationId&
   for (const DeviceId device : model.accounts().find(user)->logged_in()) {
     if (model.accounts().subscription(user, device) == nullptr) continue;
     std::vector<Item>& items = queues_[{user, device}].items;
+    std::uint64_t new_mentions =
+        is_muted && level >= levels::new_mentions ? after.counts.mentions - before.counts.mentions : 0;
     if (const auto earlier = std::ranges::find(items, id.str(), &Item::conversation); earlier != items.end()) {
+      new_mentions = std::min(new_mentions, earlier->new_mentions()) == 0 ? 0 : new_mentions + earlier->new_mentions();
       std::rotate(earlier, earlier + 1, items.end());
     } else {
       items.emplace_back().set_conversation(id.str());
@@ -47,6 +51,7 @@ void PushQueues::add(const sim::Model& model, UserId user, const ConversationId&
     Item& item = items.back();
     item.set_version(after.changed.value());
     item.set_queued_ms(now.ms);
+    item.set_new_mentions(new_mentions);
     item.set_head(after.head.value());
     if (is_muted) item.set_after(item.head());
     if (is_join_requested && !is_muted) item.set_is_join_requested(true);

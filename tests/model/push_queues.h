@@ -15,7 +15,7 @@ class PushQueues {
  public:
   // Call this after the model has applied a Notify. `before` is the previous index entry.
   void add(const sim::Model& model, UserId user, const ConversationId& id, const sim::Model::IndexEntry& before,
-           LogTime now);
+           LogTime now, std::uint32_t level);
   void finish(const sim::Model& model, const log::FinishPush& command, LogTime now);
   // Call this after every command. A queue ends with its subscription, and a new endpoint ends its backoff.
   void follow_subscriptions(const sim::Model& model);

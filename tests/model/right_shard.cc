@@ -316,7 +316,7 @@ shard::Reply RightShard::tell(const log::Command& command) {
       before[{notice->user, notice->conversation}] = model_.index_entry(notice->user, notice->conversation);
   }
   model_.go_on(told);
-  for (const auto& [key, entry] : before) pushes_.add(model_, key.first, key.second, entry, time_);
+  for (const auto& [key, entry] : before) pushes_.add(model_, key.first, key.second, entry, time_, level_);
   return shard::Done{};
 }
 

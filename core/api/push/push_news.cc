@@ -44,15 +44,18 @@ void note_call(WallTime now, PushNews& news) {
     news.rings_s = static_cast<std::uint32_t>((std::min(until_ms - now.ms, bounds::call_ring_ms) + 999) / 1'000);
 }
 
+bool is_mention_of(UserId self, const client::Event& event) {
+  if (!is_notifying_kind(event) || UserId(event.sender()) == self) return false;
+  if (UserId(event.replied_user()) == self || event.mentions_everyone()) return true;
+  return std::ranges::count(decode<client::Payload>(event.payload()).mentions(), self.value()) != 0;
+}
+
 bool is_news(const NewsSearch& search, const client::Event& event, UserId self) {
   if (!is_notifying_kind(event) && !is_missed_call(event)) return false;
   if (UserId(event.sender()) == self) return false;
   if (search.hidden.contains(Seq(event.seq()))) return false;
   if (event.seq() > search.after) return true;
-  if (event.seq() <= search.mentions_after) return false;
-  if (UserId(event.replied_user()) == self) return true;
-  const auto payload = decode<client::Payload>(event.payload());
-  return event.mentions_everyone() || std::ranges::count(payload.mentions(), self.value()) != 0;
+  return event.seq() > search.mentions_after && is_mention_of(self, event);
 }
 
 Task<bool> is_blocked(Call& call, UserId sender) {
@@ -113,9 +116,13 @@ Query events_below(const Call& call, const NewsSearch& search, std::uint64_t bel
 Task<> search_history(Call& call, const NewsSearch& search, Result page) {
   std::set<std::uint64_t> blocked;
   std::set<std::uint64_t> settled_calls;  // They were answered, or their end has been considered.
+  // If the new mentions are blocked or hidden, an older one must not notify again.
+  const std::uint64_t new_mentions = search.news->item.new_mentions();
+  std::uint64_t mentions_seen = 0;
   for (int pages = 0; page.ok(); ++pages) {
     const auto& events = page.frame.history().events();
     for (int i = events.size() - 1; i >= 0; --i) {
+      if (new_mentions != 0 && is_mention_of(call.caller.id, events[i]) && ++mentions_seen > new_mentions) co_return;
       if (wire::is_call_step(events[i].about().kind())) settled_calls.insert(events[i].about().seq());
       if (settled_calls.contains(events[i].seq()) && decode<client::Payload>(events[i].payload()).has_call()) continue;
       if (blocked.contains(events[i].sender()) || !is_news(search, events[i], call.caller.id)) continue;

@@ -51,6 +51,18 @@ class Scene {
     return pushed_.back().has_text() ? "text" : "no_text";
   }
 
+  // After play(): Eva joins the group and mentions Beto. Returns the number of pushes for that.
+  std::size_t mention_again(bool is_blocked) {
+    const Login eva = world_.provision("eva");
+    write(ana_, api::Operation::add_members, absl::StrCat("conversation: '", for_ana_, "' users: 'eva'"));
+    if (is_blocked) ask(beto_, block_user, "conversation: 'eva'");
+    world_.run_for(seconds(60));
+    pushed_.clear();
+    write(eva, send_message, absl::StrCat("to: '", for_ana_, "' text: '@beto hello'"));
+    world_.run_for(seconds(25));
+    return pushed_.size();
+  }
+
  private:
   [[nodiscard]] bool has(const char* name) const { return facts_.contains(name); }
   [[nodiscard]] std::string fact(const char* name) const { return has(name) ? facts_.at(name) : ""; }
@@ -150,6 +162,14 @@ class Scene {
   std::int64_t event_ms_ = 0;
   std::vector<api::PushMessage::Chat> pushed_;
 };
+
+TEST(AlertCases, a_blocked_member_does_not_repeat_the_push_for_an_earlier_mention) {
+  for (const bool is_blocked : {false, true}) {
+    Scene scene({{"group", ""}, {"mute", "except_mentions"}, {"mention", "name"}});
+    ASSERT_EQ(scene.play(), "text");
+    EXPECT_EQ(scene.mention_again(is_blocked), is_blocked ? 0U : 1U);
+  }
+}
 
 TEST(AlertCases, push_agrees_with_every_row) {
   std::ifstream table(CHASQUI_SOURCE_DIR "/core/node/api/alert_cases.txt");
