@@ -95,6 +95,9 @@ class StaleNodes {
 
   void require_current(const Device& reader) {
     if (!reader.client.session) return;
+    require(!cluster_.closed(reader.client), "the session of ", name_of(reader), " is closed");
+    require(!cluster_.received(reader.client, client::ServerFrame::kHello).empty(), name_of(reader),
+            " gets no response to its Hello");
 
     Heads known;
     const auto learn = [&](const std::string& chat, std::uint64_t seq) { known[chat] = std::max(known[chat], seq); };

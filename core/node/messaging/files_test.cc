@@ -96,15 +96,6 @@ TEST(Files, knowing_a_hash_gives_nothing_to_a_stranger) {
   EXPECT_EQ(t.fetch(thief, 1, "llama"), "UNAUTHENTICATED");
 }
 
-TEST(Files, only_a_member_may_begin_an_upload_to_a_group) {
-  House t;
-  const ConversationId group = ConversationId::group(t.ana.user, 1);
-  t.world.send_frame(t.world.connect(t.ana), testing::change_frame(1, group, testing::create_group("Club", {})));
-  t.world.run();
-  EXPECT_EQ(code_name(t.world.call(t.ana, UploadCall{group, 1'000}).code), "OK");
-  EXPECT_EQ(code_name(t.world.call(t.carla, UploadCall{group, 1'000}).code), "PERMISSION_DENIED");
-}
-
 TEST(Files, who_has_brought_much_waits_and_so_does_a_conversation) {
   constexpr std::uint64_t mib = 1024 * 1024;
   Limits limits;
@@ -241,6 +232,12 @@ struct Club : House {
     return code_name(world.call(by, DownloadCall{club, Seq(), hash_of(bytes)}).code);
   }
 };
+
+TEST(Files, only_a_member_may_begin_an_upload_to_a_group) {
+  Club t;
+  EXPECT_EQ(code_name(t.world.call(t.ana, UploadCall{t.club, 1'000}).code), "OK");
+  EXPECT_EQ(code_name(t.world.call(t.carla, UploadCall{t.club, 1'000}).code), "PERMISSION_DENIED");
+}
 
 TEST(GroupPicture, is_a_file_of_the_group_that_its_members_fetch_whenever_they_came) {
   Club t;
