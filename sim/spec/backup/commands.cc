@@ -207,6 +207,14 @@ void check_pruned(const Cluster& cluster, const Contents& before, std::uint64_t 
   }
   const bool has_expired = before.restorable() < cluster.now.wall.ms - cluster.settings.keep_ms;
   require(after.restorable() == before.restorable() || has_expired, "pruning has moved the recovery point");
+  // If a bundle is damaged along with the head that describes it, pruning cannot know whether it is needed.
+  for (const auto& [path, object] : cluster.destination.objects) {
+    if (!object.is_damaged || !path.starts_with("archive/")) continue;
+    const std::size_t begin = path.find('/') + 1;
+    const auto head =
+        cluster.destination.objects.find("catalog/head-" + path.substr(begin, path.find('/', begin) - begin));
+    if (head != cluster.destination.objects.end() && head->second.is_damaged) needed.insert(path);
+  }
   std::map<std::uint64_t, int> idle_streams;  // by node
   for (const std::string& stream : cluster.destination.list("catalog/head-")) {
     const auto next = needed.lower_bound("archive/" + stream + "/");
