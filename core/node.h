@@ -28,6 +28,10 @@
 
 namespace chasqui {
 
+namespace meta {
+class MapCache;
+}
+
 struct NodeConfig {
   NodeId node{1};
   // All nodes with which the cluster was made, `node` among them; empty: it stood alone. The same everywhere. Once
@@ -45,8 +49,9 @@ struct NodeConfig {
   std::string rebuilt_store;  // the ID of this node's store if it replaces a quarantined one; otherwise empty
   bool is_new_store = false;  // created by this start, so the feature level rises as soon as all nodes are connected
   AccountPolicy accounts = {};
-  std::vector<std::string> region_names = {};  // by the region of `members`; empty: they have no names
-  bool is_archived = false;                    // its process runs a continuous backup, and steps ArchiveProgress
+  std::vector<std::string> region_names = {};      // by the region of `members`; empty: they have no names
+  bool is_archived = false;                        // its process runs a continuous backup, and steps ArchiveProgress
+  std::shared_ptr<meta::MapCache> maps = nullptr;  // to share cluster maps with other nodes; it changes no output
 };
 
 struct AppliedEntry {

@@ -16,6 +16,7 @@
 #include <limits>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -74,6 +75,8 @@ struct WorldOptions {
   // For diverge: each record of the trace hash, with its number from 1 on.
   std::function<void(std::uint64_t, const std::string&)> on_record = {};
   std::uint64_t perturb = 0;  // the last byte of this record is another than it should be; 0: of none
+  // Whether the nodes share their cluster maps. By default they do, except in a quarter of the small clusters.
+  std::optional<bool> shares_maps = {};
 };
 
 struct Report {

@@ -26,6 +26,13 @@ TEST(World, a_calm_day_is_perfect) {
   EXPECT_EQ(report.crashes, 0U);
 }
 
+TEST(World, sharing_the_cluster_maps_changes_nothing) {
+  for (const std::uint64_t seed : {1U, 2U, 3U}) {
+    const PlanOverrides changing{.devices = 6, .seconds = 30, .changing = true};
+    EXPECT_EQ(run(seed, changing, {.shares_maps = true}).hash, run(seed, changing, {.shares_maps = false}).hash);
+  }
+}
+
 TEST(World, the_same_seed_gives_the_same_bytes) {
   std::string before;
   for (const std::uint32_t nodes : {1U, 3U}) {

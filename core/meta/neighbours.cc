@@ -27,9 +27,8 @@ std::vector<NodeId> neighbours_of(NodeId node, const Placement& placement) {
   std::vector<NodeId> neighbours;
   add_de_bruijn_neighbours(node, placement.members(), neighbours);
   add_de_bruijn_neighbours(node, of_region, neighbours);
-  for (const ShardId shard : placement.raft_groups()) {
+  for (const ShardId shard : placement.shards_at(node)) {
     const std::vector<NodeId> replicas = placement.nodes_of(shard);
-    if (std::ranges::find(replicas, node) == replicas.end()) continue;
     neighbours.insert(neighbours.end(), replicas.begin(), replicas.end());
   }
   std::ranges::sort(neighbours);

@@ -54,22 +54,28 @@ bool is_whole(const state::ClusterMap& map, ShardCount shards) {
 
 Placement::Placement(const state::ClusterMap& map, const std::vector<Member>& configured, ShardCount shards)
     : Placement(map.processes().empty() ? configured : founders_of(map)) {
-  cells_ = wire::Cells(map, shards);
-  if (map.processes().empty()) return;
-  described_ = members_of(map);
-  members_.clear();
-  for (const Member& member : described_) {
-    members_.push_back(member.node);
-    held_[member.region][member.node] = 0;
+  tables_->cells = wire::Cells(map, shards);
+  if (!map.processes().empty()) read_processes(map);
+  for (const ShardId shard : raft_groups()) {
+    for (const NodeId node : nodes_of(shard)) tables_->shards_at[node].push_back(shard);
   }
-  domains_ = 0;
+}
+
+void Placement::read_processes(const state::ClusterMap& map) {
+  tables_->described = members_of(map);
+  tables_->members.clear();
+  for (const Member& member : tables_->described) {
+    tables_->members.push_back(member.node);
+    tables_->held[member.region][member.node] = 0;
+  }
+  tables_->domains = 0;
   for (const state::Process& process : map.processes()) {
-    if (process.standing() != state::Process::REMOVED) ++domains_;
+    if (process.standing() != state::Process::REMOVED) ++tables_->domains;
     if (process.standing() != state::Process::DRAINS) continue;
-    for (const std::uint64_t node : process.nodes()) draining_.emplace(node);
+    for (const std::uint64_t node : process.nodes()) tables_->draining.emplace(node);
   }
   for (const state::ShardPlace& place : map.places()) {
-    Moved& moved = moved_[ShardId(place.shard())];
+    Moved& moved = tables_->moved[ShardId(place.shard())];
     const auto add = [&](const state::PlacedReplica& replica, bool goes) {
       moved.holders.push_back(
           {NodeId(replica.node()), replica.since(), replica.is_coming(), goes, replica.is_pinned()});
@@ -78,25 +84,26 @@ Placement::Placement(const state::ClusterMap& map, const std::vector<Member>& co
     for (const state::PlacedReplica& replica : place.replicas()) add(replica, false);
     for (const state::PlacedReplica& replica : place.leaving()) add(replica, true);
     if (place.is_founding()) moved.founding_since = place.changed();
-    for (const std::uint64_t node : place.founders()) founders_[ShardId(place.shard())].emplace_back(node);
+    for (const std::uint64_t node : place.founders()) tables_->founders[ShardId(place.shard())].emplace_back(node);
     if (place.founded() == 0) continue;
-    shard_of_map_ = ShardId(place.shard());
-    map_founded_ = place.founded();
+    tables_->shard_of_map = ShardId(place.shard());
+    tables_->map_founded = place.founded();
   }
-  for (const state::Cell& cell : cells_.all()) {
-    for (const ShardId shard : cells_.shards_of(cell)) {
+  for (const state::Cell& cell : tables_->cells.all()) {
+    for (const ShardId shard : tables_->cells.shards_of(cell)) {
       for (const Holder& holder : holders_of(shard)) {
-        if (!holder.comes) ++held_[cell.region()][holder.node];
+        if (!holder.comes) ++tables_->held[cell.region()][holder.node];
       }
     }
   }
 }
 
-Placement::Placement(const std::vector<Member>& members, std::size_t wanted) : described_(members) {
-  std::ranges::sort(described_, {}, &Member::node);
+Placement::Placement(const std::vector<Member>& members, std::size_t wanted) {
+  tables_->described = members;
+  std::ranges::sort(tables_->described, {}, &Member::node);
   std::set<std::uint64_t> other_domains;
-  for (const Member& member : described_) {
-    members_.push_back(member.node);
+  for (const Member& member : tables_->described) {
+    tables_->members.push_back(member.node);
     if (member.region != 0) other_domains.insert(member.domain);
   }
   std::vector<Member> sorted = members;
@@ -116,18 +123,18 @@ Placement::Placement(const std::vector<Member>& members, std::size_t wanted) : d
     }
     domains.back().push_back(sorted[i].node);
   }
-  domains_ = domains.size() + other_domains.size();
-  replicas_ = std::min(wanted, domains.size());
-  keeps_zones_apart_ = replicas_ > 1 && zones.size() >= replicas_;
-  if (!keeps_zones_apart_) {
-    add_ring(std::move(domains), replicas_);
+  tables_->domains = domains.size() + other_domains.size();
+  tables_->replicas = std::min(wanted, domains.size());
+  tables_->keeps_zones_apart = tables_->replicas > 1 && zones.size() >= tables_->replicas;
+  if (!tables_->keeps_zones_apart) {
+    add_ring(std::move(domains), tables_->replicas);
     return;
   }
   const auto take = [&domains](const std::vector<std::size_t>& zone, std::vector<Domain>& ring) {
     for (const std::size_t place : zone) ring.push_back(std::move(domains[place]));
   };
   std::size_t domains_left = domains.size();
-  std::size_t replicas_left = replicas_;
+  std::size_t replicas_left = tables_->replicas;
   for (;;) {
     const auto largest = std::ranges::max_element(zones, {}, [](const auto& zone) { return zone.size(); });
     if (largest->size() * replicas_left <= domains_left) break;
@@ -148,12 +155,12 @@ void Placement::add_ring(std::vector<Domain> domains, std::size_t replicas) {
   if (domains.empty()) return;
   std::size_t nodes = 0;
   for (const Domain& domain : domains) nodes += domain.size();
-  rings_.push_back({std::move(domains), replicas, nodes});
+  tables_->rings.push_back({std::move(domains), replicas, nodes});
 }
 
 std::vector<NodeId> Placement::replicas_of(ShardId shard) const {
-  const auto moved = moved_.find(shard);
-  if (moved == moved_.end()) return first_replicas_of(shard);
+  const auto moved = tables_->moved.find(shard);
+  if (moved == tables_->moved.end()) return first_replicas_of(shard);
   std::vector<NodeId> replicas;
   for (const Holder& holder : moved->second.holders) {
     if (!holder.goes) replicas.push_back(holder.node);
@@ -162,15 +169,15 @@ std::vector<NodeId> Placement::replicas_of(ShardId shard) const {
 }
 
 std::vector<Holder> Placement::holders_of(ShardId shard) const {
-  if (const auto moved = moved_.find(shard); moved != moved_.end()) return moved->second.holders;
+  if (const auto moved = tables_->moved.find(shard); moved != tables_->moved.end()) return moved->second.holders;
   std::vector<Holder> holders;
   for (const NodeId node : first_replicas_of(shard)) holders.push_back({.node = node});
   return holders;
 }
 
 std::vector<NodeId> Placement::nodes_of(ShardId shard) const {
-  const auto moved = moved_.find(shard);
-  if (moved == moved_.end()) return first_replicas_of(shard);
+  const auto moved = tables_->moved.find(shard);
+  if (moved == tables_->moved.end()) return first_replicas_of(shard);
   std::vector<NodeId> nodes;
   for (const Holder& holder : moved->second.holders) nodes.push_back(holder.node);
   return nodes;
@@ -180,81 +187,88 @@ bool Placement::holds(NodeId node, ShardId shard) const {
   return std::ranges::count(nodes_of(shard), node) > 0;
 }
 
+std::span<const ShardId> Placement::shards_at(NodeId node) const {
+  const auto found = tables_->shards_at.find(node);
+  return found == tables_->shards_at.end() ? std::span<const ShardId>() : found->second;
+}
+
 std::optional<std::uint64_t> Placement::since_at(NodeId node, ShardId shard) const {
-  const auto moved = moved_.find(shard);
-  if (moved == moved_.end()) return 0;
+  const auto moved = tables_->moved.find(shard);
+  if (moved == tables_->moved.end()) return 0;
   const auto holder = std::ranges::find(moved->second.holders, node, &Holder::node);
   return holder == moved->second.holders.end() ? std::nullopt : std::optional(holder->since);
 }
 
 std::uint64_t Placement::moves_since(ShardId shard) const {
-  const auto moved = moved_.find(shard);
-  return moved == moved_.end() ? 0 : moved->second.moves_since;
+  const auto moved = tables_->moved.find(shard);
+  return moved == tables_->moved.end() ? 0 : moved->second.moves_since;
 }
 
 std::vector<ShardId> Placement::raft_groups() const {
-  std::vector<ShardId> shards = cells_.shards();
-  if (map_founded_ > 0) shards.insert(std::ranges::lower_bound(shards, shard_of_map_), shard_of_map_);
+  std::vector<ShardId> shards = tables_->cells.shards();
+  if (tables_->map_founded > 0)
+    shards.insert(std::ranges::lower_bound(shards, tables_->shard_of_map), tables_->shard_of_map);
   return shards;
 }
 
 std::uint64_t Placement::founded(ShardId shard) const {
-  const state::Cell* cell = cells_.find(shard);
-  return cell != nullptr ? cell->founded() : map_founded_;
+  const state::Cell* cell = tables_->cells.find(shard);
+  return cell != nullptr ? cell->founded() : tables_->map_founded;
 }
 
 bool Placement::is_founding(ShardId shard) const {
-  const auto moved = moved_.find(shard);
-  return moved != moved_.end() && moved->second.founding_since != 0;
+  const auto moved = tables_->moved.find(shard);
+  return moved != tables_->moved.end() && moved->second.founding_since != 0;
 }
 
 std::uint64_t Placement::unsettled_since(ShardId shard) const {
-  const auto moved = moved_.find(shard);
-  return moved == moved_.end() ? 0 : std::max(moved->second.moves_since, moved->second.founding_since);
+  const auto moved = tables_->moved.find(shard);
+  return moved == tables_->moved.end() ? 0 : std::max(moved->second.moves_since, moved->second.founding_since);
 }
 
 std::uint32_t Placement::region_of(NodeId node) const {
-  const auto member = std::ranges::lower_bound(described_, node, {}, &Member::node);
-  return member != described_.end() && member->node == node ? member->region : 0;
+  const auto member = std::ranges::lower_bound(tables_->described, node, {}, &Member::node);
+  return member != tables_->described.end() && member->node == node ? member->region : 0;
 }
 
 std::uint32_t Placement::serving_region_of(NodeId node) const {
   const std::uint32_t region = region_of(node);
   const auto serves = [region](const state::Cell& cell) { return cell.region() == region && !cell.is_founding(); };
-  return std::ranges::any_of(cells_.all(), serves) ? region : 0;
+  return std::ranges::any_of(tables_->cells.all(), serves) ? region : 0;
 }
 
 std::vector<NodeId> Placement::first_replicas_of(ShardId shard) const {
-  if (const auto named = founders_.find(shard); named != founders_.end()) return named->second;
+  if (const auto named = tables_->founders.find(shard); named != tables_->founders.end()) return named->second;
   // With zones the replicas lead in turn. A round whose length is a multiple of theirs would bring the same ones to
   // lead each time: it begins one further on.
   const auto turn = [this](std::size_t count, std::size_t round) {
-    return keeps_zones_apart_ && round % replicas_ == 0 ? count + count / round : count;
+    return tables_->keeps_zones_apart && round % tables_->replicas == 0 ? count + count / round : count;
   };
   const std::size_t number = shard.value();
   std::vector<NodeId> replicas;
-  for (const Ring& ring : rings_) {
+  for (const Ring& ring : tables_->rings) {
     const std::size_t size = ring.domains.size();
     for (std::size_t i = 0; i < ring.replicas; ++i) {
-      const std::size_t ahead = keeps_zones_apart_ ? i * size / ring.replicas : i;
+      const std::size_t ahead = tables_->keeps_zones_apart ? i * size / ring.replicas : i;
       const Domain& nodes = ring.domains[(turn(number, size) + ahead) % size];
       replicas.push_back(nodes[turn(number / size, nodes.size()) % nodes.size()]);
     }
   }
-  if (keeps_zones_apart_) {
-    std::rotate(replicas.begin(), replicas.begin() + static_cast<std::ptrdiff_t>(number % replicas_), replicas.end());
+  if (tables_->keeps_zones_apart) {
+    std::rotate(replicas.begin(), replicas.begin() + static_cast<std::ptrdiff_t>(number % tables_->replicas),
+                replicas.end());
   }
   return replicas;
 }
 
 bool Placement::is_member(NodeId node) const {
-  return std::ranges::binary_search(members_, node);
+  return std::ranges::binary_search(tables_->members, node);
 }
 
 bool Placement::is_majority(const std::function<bool(NodeId)>& counts, std::uint32_t region) const {
   if (is_mapped()) {
-    const auto of_region = held_.find(region);
-    if (of_region == held_.end()) return false;
+    const auto of_region = tables_->held.find(region);
+    if (of_region == tables_->held.end()) return false;
     std::size_t theirs = 0;
     std::size_t others = 0;
     for (const auto& [node, held] : of_region->second) (counts(node) ? theirs : others) += held;
@@ -263,14 +277,14 @@ bool Placement::is_majority(const std::function<bool(NodeId)>& counts, std::uint
   // Of each shard they hold `share / whole` replicas on average.
   std::uint64_t share = 0;
   std::uint64_t whole = 1;
-  for (const Ring& ring : rings_) {
+  for (const Ring& ring : tables_->rings) {
     std::uint64_t counted = 0;
     for (const Domain& nodes : ring.domains)
       counted += static_cast<std::uint64_t>(std::ranges::count_if(nodes, counts));
     share = share * ring.nodes + counted * ring.replicas * whole;
     whole *= ring.nodes;
   }
-  return 2 * share > replicas_ * whole;
+  return 2 * share > tables_->replicas * whole;
 }
 
 std::vector<NodeId> replicas_of(ShardId shard, const std::vector<Member>& members, std::size_t wanted) {

@@ -14,8 +14,10 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <vector>
 
 #include "core/base/ids.h"
@@ -36,6 +38,7 @@ struct Holder {
   bool is_pinned = false;   // by an operator
 };
 
+// Copies share their tables, and may be used on different threads.
 class Placement {
  public:
   // `members`: in any order, no node twice. Which of them share a zone counts, its number does not. It does not know
@@ -51,18 +54,19 @@ class Placement {
   [[nodiscard]] std::vector<Holder> holders_of(ShardId shard) const;         // replicas_of(), then those that go
   [[nodiscard]] std::vector<NodeId> nodes_of(ShardId shard) const;           // likewise
   [[nodiscard]] bool holds(NodeId node, ShardId shard) const;
+  [[nodiscard]] std::span<const ShardId> shards_at(NodeId node) const;  // the raft_groups() that it holds
   // Holder::since, in constant time for a shard that has never moved; nullopt: it has, and that node holds none.
   [[nodiscard]] std::optional<std::uint64_t> since_at(NodeId node, ShardId shard) const;
   // The version of the map with which its move began; 0: none is under way.
   [[nodiscard]] std::uint64_t moves_since(ShardId shard) const;
 
   // Which one keeps the map: 0, or its own from the version map_founded() on (core/meta/map_shard.h).
-  [[nodiscard]] ShardId shard_of_map() const { return shard_of_map_; }
-  [[nodiscard]] std::uint64_t map_founded() const { return map_founded_; }
+  [[nodiscard]] ShardId shard_of_map() const { return tables_->shard_of_map; }
+  [[nodiscard]] std::uint64_t map_founded() const { return tables_->map_founded; }
   // The shards of all cells, and that of the map if it is there, in ascending order.
   [[nodiscard]] std::vector<ShardId> raft_groups() const;
 
-  [[nodiscard]] const wire::Cells& cells() const { return cells_; }
+  [[nodiscard]] const wire::Cells& cells() const { return tables_->cells; }
   // The version of the map that is part of the IDs of the shard's first replicas.
   [[nodiscard]] std::uint64_t founded(ShardId shard) const;
   // Whether a first replica of the shard may still lack its log, without having lost its store.
@@ -73,12 +77,14 @@ class Placement {
   // The region whose shards the node needs to be of use: its own, or region 0 until its own has a cell.
   [[nodiscard]] std::uint32_t serving_region_of(NodeId node) const;
 
-  [[nodiscard]] bool is_mapped() const { return !held_.empty(); }  // the map names the processes
+  [[nodiscard]] bool is_mapped() const { return !tables_->held.empty(); }  // the map names the processes
   [[nodiscard]] bool is_member(NodeId node) const;
-  [[nodiscard]] bool drains(NodeId node) const { return draining_.contains(node); }
-  [[nodiscard]] const std::vector<Member>& described() const { return described_; }  // members(), with what they are
-  [[nodiscard]] const std::vector<NodeId>& members() const { return members_; }      // sorted
-  [[nodiscard]] std::size_t domains() const { return domains_; }                     // how many
+  [[nodiscard]] bool drains(NodeId node) const { return tables_->draining.contains(node); }
+  [[nodiscard]] const std::vector<Member>& described() const {
+    return tables_->described;
+  }  // members(), with what they are
+  [[nodiscard]] const std::vector<NodeId>& members() const { return tables_->members; }  // sorted
+  [[nodiscard]] std::size_t domains() const { return tables_->domains; }                 // how many
   // Whether the members for which `counts` says so are meant to hold more than half of a region's replicas.
   [[nodiscard]] bool is_majority(const std::function<bool(NodeId)>& counts, std::uint32_t region = 0) const;
 
@@ -94,22 +100,27 @@ class Placement {
     std::uint64_t moves_since = 0;
     std::uint64_t founding_since = 0;
   };
+  struct Tables {
+    std::vector<NodeId> members;  // sorted
+    std::vector<Member> described;
+    std::set<NodeId> draining;
+    std::map<ShardId, Moved> moved;
+    std::map<ShardId, std::vector<NodeId>> founders;  // of the shards outside cell 0
+    // By region, the replicas of each member, but for those that come. Empty: it is not mapped.
+    std::map<std::uint32_t, std::map<NodeId, std::size_t>> held;
+    wire::Cells cells;
+    std::vector<Ring> rings;  // of the founders
+    ShardId shard_of_map;
+    std::uint64_t map_founded = 0;
+    std::size_t domains = 0;
+    std::size_t replicas = 0;  // of each shard
+    bool keeps_zones_apart = false;
+    std::map<NodeId, std::vector<ShardId>> shards_at;
+  };
+  void read_processes(const state::ClusterMap& map);
   void add_ring(std::vector<Domain> domains, std::size_t replicas);
 
-  std::vector<NodeId> members_;  // sorted
-  std::vector<Member> described_;
-  std::set<NodeId> draining_;
-  std::map<ShardId, Moved> moved_;
-  std::map<ShardId, std::vector<NodeId>> founders_;  // of the shards outside cell 0
-  // By region, the replicas of each member, but for those that come. Empty: it is not mapped.
-  std::map<std::uint32_t, std::map<NodeId, std::size_t>> held_;
-  wire::Cells cells_;
-  std::vector<Ring> rings_;  // of the founders
-  ShardId shard_of_map_;
-  std::uint64_t map_founded_ = 0;
-  std::size_t domains_ = 0;
-  std::size_t replicas_ = 0;  // of each shard
-  bool keeps_zones_apart_ = false;
+  std::shared_ptr<Tables> tables_ = std::make_shared<Tables>();  // constant after construction
 };
 
 // Whether a Placement can be made of it: no node is of two processes, and each shard lies at members of its region, at

@@ -75,7 +75,8 @@ namespace chasqui {
 
 class Node::Impl final : private Service, private ShardAsks::Leader {
  public:
-  Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImage> log, const Seed& seed);
+  Impl(const NodeConfig& config, const meta::SharedMap& map, Store& store, std::vector<ReplicaImage> log,
+       const Seed& seed);
   void step(Now now, Input input, Outputs& out);
   [[nodiscard]] MonoTime next_deadline() const;
   [[nodiscard]] std::size_t shards_led() const { return shards_.count_led(); }

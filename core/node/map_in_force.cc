@@ -24,7 +24,7 @@ void Node::Impl::input(Now now, ClusterMapKept& in, Outputs& out) {
 }
 
 void Node::Impl::take_processes(Now now, Outputs& out) {
-  meta::Placement next(stores_.map(), {}, config_.shards);
+  const meta::Placement& next = stores_.placement_of_map();
   const bool is_removed = !next.is_member(config_.node);
   for (const NodeId node : placement_.members()) {
     if (node == config_.node || (next.is_member(node) && !is_removed)) continue;
@@ -33,7 +33,7 @@ void Node::Impl::take_processes(Now now, Outputs& out) {
     neighbours_.forget(node);
   }
   const bool was_large = neighbours_.is_large();
-  placement_ = std::move(next);
+  placement_ = next;
   config_.members = placement_.described();
   follow_cells();
   neighbours_.follow_map();

@@ -22,15 +22,11 @@ Duration heartbeat_grid(const Limits& limits) {
 // Who has peers makes a step each second. If not, this process stood still, and not what it waited for.
 constexpr Duration frozen_after = milliseconds(1'500);
 
-state::ClusterMap map_of(const NodeConfig& config) {
+meta::SharedMap map_of(const NodeConfig& config) {
   state::ClusterMap map;
   CHASQUI_ASSERT(map.ParseFromString(config.cluster_map), "what is kept is what this node gave out to be kept");
-  return map;
-}
-
-meta::Placement placement_of(const NodeConfig& config) {
   const std::vector<Member> alone{{config.node, config.node.value()}};
-  return {map_of(config), config.members.size() > 1 ? config.members : alone, config.shards};
+  return meta::snapshot_of(map, config.members.size() > 1 ? config.members : alone, config.shards, config.maps.get());
 }
 
 NodeConfig with_members(NodeConfig config, const meta::Placement& placement) {
@@ -41,7 +37,7 @@ NodeConfig with_members(NodeConfig config, const meta::Placement& placement) {
 }  // namespace
 
 Node::Node(const NodeConfig& config, Store& store, std::vector<ReplicaImage> log, const Seed& seed)
-    : impl_(std::make_unique<Impl>(config, store, std::move(log), seed)) {}
+    : impl_(std::make_unique<Impl>(config, map_of(config), store, std::move(log), seed)) {}
 Node::~Node() = default;
 void Node::step(Now now, Input input, Outputs& out) {
   impl_->step(now, std::move(input), out);
@@ -69,15 +65,16 @@ std::uint64_t Node::memory_bytes() const {
   return impl_->memory_bytes();
 }
 
-Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImage> log, const Seed& seed)
-    : placement_(placement_of(config)),
+Node::Impl::Impl(const NodeConfig& config, const meta::SharedMap& map, Store& store, std::vector<ReplicaImage> log,
+                 const Seed& seed)
+    : placement_(map->placement),
       config_(with_members(config, placement_)),
       neighbours_(config_, placement_, log.empty()),
       random_(seed),
       gateway_(config_.limits, config_.accounts, config.shards),
       router_(config.node, config.shards),
       shards_(config.shards),
-      stores_(config.node, map_of(config), placement_, config.shards, peers_),
+      stores_(config.node, map, config_.maps.get(), placement_, config.shards, peers_),
       rows_(config_.limits, store, shards_),
       proposals_(config_.limits, pressure_, clock_, shards_, router_, stores_, peers_,
                  [this](Shard& shard, const replica::Install& install, Outputs& out) {

@@ -45,6 +45,7 @@ NodeConfig node_config(const Config& config, const NodeSeat& seat, const storage
   node.members = seat.members;
   node.region_names = seat.region_names;
   node.cluster_map = seat.cluster_map;
+  node.maps = seat.maps;
   node.shards = store.format().shards;
   node.cluster = store.format().cluster;
   node.version = server_name();

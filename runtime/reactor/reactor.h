@@ -53,8 +53,9 @@ struct NodeSeat {
   std::vector<Member> members;  // as NodeConfig has them
   std::string cluster_map;      // as the process has kept it
   bool is_new_store = false;
-  std::shared_ptr<DescriptorBudget> descriptors;  // shared by all reactors
-  std::vector<std::string> region_names = {};     // as NodeConfig has them
+  std::shared_ptr<DescriptorBudget> descriptors;   // shared by all reactors
+  std::vector<std::string> region_names = {};      // as NodeConfig has them
+  std::shared_ptr<meta::MapCache> maps = nullptr;  // shared by all reactors
 };
 
 // What the reactors of a process have in common (process_nodes.h). From the first one's thread, but where it says any.

@@ -88,6 +88,7 @@ void Nodes::join_cluster(const VirtualNode& node, NodeConfig& config) const {
   for (std::uint32_t region = 0; region < plan_.region_count() && !plan_.regions.empty(); ++region)
     config.region_names.push_back(region_name(region));
   config.cluster = "simulated.world!";
+  config.maps = world_.stores.map_cache();
   config.cluster_map = world_.stores.map_of(plan_.process_of(node.index));
   CHASQUI_ASSERT(config.cluster.size() == 16 && node.index < plan_.nodes, "a cluster is named by 16 bytes");
 }

@@ -15,7 +15,7 @@ constexpr std::size_t store_id_bytes = 16;
 }  // namespace
 
 Stores::Stores(Course& course, Parts& world)
-    : Part(course, world), processes_(plan_.process_of(plan_.nodes - 1) + 1, Process{0, last_map_, {}}) {}
+    : Part(course, world), processes_(plan_.process_of(plan_.nodes - 1) + 1, Process{0, kept_maps_.front(), {}}) {}
 
 void Stores::empty(VirtualNode& node) {
   Process& process = processes_[plan_.process_of(node.index)];
@@ -123,17 +123,23 @@ void Stores::keep(VirtualNode& node, const KeepClusterMap& keep) {
   for (const auto& each : nodes) world_.nodes.feed(*each, ClusterMapKept{keep.version});
 }
 
+std::shared_ptr<meta::MapCache> Stores::map_cache() const {
+  return options_.shares_maps.value_or(plan_.seed % 4 != 0 || plan_.nodes > 50) ? map_cache_ : nullptr;
+}
+
 void Stores::set_map(Process& process, const std::string& map) {
-  if (map != last_map_->bytes) {
-    KeptMap next;
-    CHASQUI_ASSERT(next.parsed.ParseFromString(map), "a process keeps what its nodes gave it");
-    next.bytes = map;
-    for (const state::Process& one : next.parsed.processes()) {
-      if (one.standing() != state::Process::REMOVED) next.members.insert(static_cast<std::uint32_t>(one.number() - 1));
-    }
-    last_map_ = std::make_shared<const KeptMap>(std::move(next));
+  if (const auto kept = std::ranges::find(kept_maps_, map, &KeptMap::bytes); kept != kept_maps_.end()) {
+    process.map = *kept;
+    return;
   }
-  process.map = last_map_;
+  KeptMap next;
+  CHASQUI_ASSERT(next.parsed.ParseFromString(map), "a process keeps what its nodes gave it");
+  next.bytes = map;
+  for (const state::Process& one : next.parsed.processes()) {
+    if (one.standing() != state::Process::REMOVED) next.members.insert(static_cast<std::uint32_t>(one.number() - 1));
+  }
+  std::erase_if(kept_maps_, [](const auto& kept) { return kept.use_count() == 1; });
+  process.map = kept_maps_.emplace_back(std::make_shared<const KeptMap>(std::move(next)));
 }
 
 bool Stores::is_member(std::uint32_t process, std::uint32_t other) const {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/io.h"
+#include "core/meta/shared_map.h"
 #include "proto/state.pb.h"
 #include "sim/virtual_node.h"
 #include "sim/world/part.h"
@@ -38,6 +39,7 @@ class Stores : public Part {
   void keep(VirtualNode& node, const KeepClusterMap& keep);
   [[nodiscard]] const std::string& map_of(std::uint32_t process) const { return processes_[process].map->bytes; }
   void welcome(std::uint32_t process, const std::string& map) { set_map(processes_[process], map); }  // it joins
+  [[nodiscard]] std::shared_ptr<meta::MapCache> map_cache() const;  // null if this run does not share maps
   void process_crashed(std::uint32_t process) { processes_[process].asked.clear(); }
 
   // Whoever is to be taken in with a new store, and is not yet; empty: nobody.
@@ -65,7 +67,8 @@ class Stores : public Part {
   void set_map(Process& process, const std::string& map);
   [[nodiscard]] bool knows(std::uint32_t process, std::uint32_t other) const;
 
-  std::shared_ptr<const KeptMap> last_map_ = std::make_shared<const KeptMap>();  // all come to keep the same one
+  std::shared_ptr<meta::MapCache> map_cache_ = std::make_shared<meta::MapCache>();
+  std::vector<std::shared_ptr<const KeptMap>> kept_maps_{std::make_shared<const KeptMap>()};  // the distinct ones
   std::vector<Process> processes_;
   std::set<std::pair<std::uint32_t, ShardId>> out_;  // replicas
 };

@@ -105,10 +105,11 @@ Shard& Holdings::make(ShardId id, ReplicaImage image) {
 
 void Holdings::follow_map(Now now, Outputs& out) {
   if (!placement_.is_mapped()) return;
+  const std::span<const ShardId> placed = placement_.shards_at(config_.node);
   for (const ShardId id : placement_.raft_groups()) {
     if (auto unlisted = unlisted_.extract(id); unlisted && open_replica(id, std::move(unlisted.mapped())))
       owner_.made(shards_.at(id), now, out);
-    const bool is_placed = placement_.holds(config_.node, id);
+    const bool is_placed = std::ranges::binary_search(placed, id);
     if (erased_.contains(id)) continue;
     if (const Shard* shard = shards_.find(id)) {
       if (!is_placed || is_from_before_rescue(*shard)) erased_[id].step = Step::Runs;

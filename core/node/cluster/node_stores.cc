@@ -21,9 +21,9 @@ constexpr std::int64_t pause_ms_per_process = 2;
 
 }  // namespace
 
-NodeStores::NodeStores(NodeId self, state::ClusterMap kept, const meta::Placement& placement, ShardCount shards,
-                       PeerOutbox& peers)
-    : self_(self), placement_(placement), shards_(shards), peers_(peers) {
+NodeStores::NodeStores(NodeId self, meta::SharedMap kept, meta::MapCache* cache, const meta::Placement& placement,
+                       ShardCount shards, PeerOutbox& peers)
+    : self_(self), cache_(cache), placement_(placement), shards_(shards), peers_(peers) {
   put_in_force(std::move(kept));
 }
 
@@ -34,10 +34,10 @@ ReplicaId NodeStores::replica_of(ShardId shard, NodeId node) const {
   return replica_at(node, std::max(*placed, stored == since_.end() ? 0 : stored->second));
 }
 
-void NodeStores::put_in_force(state::ClusterMap map) {
-  map_ = std::move(map);
+void NodeStores::put_in_force(meta::SharedMap kept) {
+  map_ = std::move(kept);
   since_.clear();
-  for (const state::ReplacedStore& store : map_.stores()) since_[NodeId(store.node())] = store.since();
+  for (const state::ReplacedStore& store : map().stores()) since_[NodeId(store.node())] = store.since();
 }
 
 void NodeStores::see(Shard& shard, Outputs& out) {
@@ -52,12 +52,10 @@ void NodeStores::told(Now now, NodeId from, const peer::ClusterMapTold& told, Ou
   state::ClusterMap delta;
   if (!delta.ParseFromString(told.map()) || !wire::is_well_formed(delta, shards_)) return;
   if (delta.version() <= newest_version() || told.since() > newest_version()) return;  // it hears of that with a clock
-  state::ClusterMap map = told.since() == 0 ? state::ClusterMap() : newest();
-  wire::merge(delta, map);
+  meta::SharedMap merged = meta::apply_delta(newest(), delta, told.since() == 0, cache_);
   // A rescue that had not heard of a cell must not make this node forget it, and erase its replicas.
-  const bool lacks_cell = wire::Cells(map, shards_).all().size() < wire::Cells(newest(), shards_).all().size();
-  if (!meta::is_whole(map, shards_) || lacks_cell) return;
-  learn(map, out);
+  if (!merged || merged->placement.cells().all().size() < newest().placement.cells().all().size()) return;
+  keep(std::move(merged), out);
   if (placement_.domains() > unpaused_processes_max)
     paused_until_ = now.mono + milliseconds(pause_ms_per_process * static_cast<std::int64_t>(placement_.domains()));
 }
@@ -67,9 +65,10 @@ void NodeStores::tell(NodeId node, std::uint64_t version) {
   versions_[node] = std::max(version, newest_version());
   if (version >= newest_version()) return;
   // An older program takes it whole. And what a node has from before a rescue may not be what the rescuer had.
-  const std::uint64_t since = newest().processes().empty() || version < wire::founded(newest(), shards_) ? 0 : version;
+  const std::uint64_t since =
+      newest().map.processes().empty() || version < wire::founded(newest().map, shards_) ? 0 : version;
   peer::ClusterMapTold& told = *peers_.to(node).others.emplace_back().mutable_cluster_map();
-  told.set_map(shard::serialize(wire::delta_since(newest(), since)));
+  told.set_map(shard::serialize(wire::delta_since(newest().map, since)));
   told.set_since(since);
 }
 
@@ -84,10 +83,10 @@ void NodeStores::says(NodeId node, std::uint64_t version) {
 }
 
 std::uint64_t NodeStores::named_since(ReplicaId replica) const {
-  const auto process = std::ranges::find_if(map_.processes(), [&](const state::Process& one) {
+  const auto process = std::ranges::find_if(map().processes(), [&](const state::Process& one) {
     return std::ranges::count(one.nodes(), node_of(replica).value()) > 0;
   });
-  if (process == map_.processes().end() || process->is_founder()) return 0;
+  if (process == map().processes().end() || process->is_founder()) return 0;
   return std::min(process->changed(), since_of(replica));
 }
 
@@ -98,20 +97,24 @@ std::uint64_t NodeStores::version_said(NodeId node) const {
 
 void NodeStores::learn(const state::ClusterMap& map, Outputs& out) {
   if (map.version() <= newest_version()) return;
-  newer_ = map;
-  out.push_back(KeepClusterMap{map.version(), shard::serialize(map)});
+  keep(meta::snapshot_of(map, placement_.described(), shards_, cache_), out);
+}
+
+void NodeStores::keep(meta::SharedMap newer, Outputs& out) {
+  newer_ = std::move(newer);
+  out.push_back(KeepClusterMap{newer_->map.version(), newer_->bytes});
 }
 
 bool NodeStores::kept(std::uint64_t version) {
-  if (version != newer_.version() || version <= map_.version()) return false;
+  if (!newer_ || version != newest_version()) return false;
   CHASQUI_MARK("cluster_map_in_force");
   put_in_force(std::exchange(newer_, {}));
   return true;
 }
 
 void NodeStores::check_invariants() const {
-  CHASQUI_ASSERT(newer_.version() == 0 || newer_.version() > map_.version(), "a map is kept since it is newer");
-  CHASQUI_ASSERT(since_.size() == static_cast<std::size_t>(map_.stores_size()), "each node has one store");
+  CHASQUI_ASSERT(!newer_ || newest_version() > version(), "a map is kept since it is newer");
+  CHASQUI_ASSERT(since_.size() == static_cast<std::size_t>(map().stores_size()), "each node has one store");
 }
 
 }  // namespace chasqui

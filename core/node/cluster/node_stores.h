@@ -15,7 +15,7 @@
 #include <map>
 
 #include "core/io.h"
-#include "core/meta/placement.h"
+#include "core/meta/shared_map.h"
 #include "core/node/shard.h"
 #include "proto/peer.pb.h"
 #include "proto/state.pb.h"
@@ -26,19 +26,20 @@ class PeerOutbox;
 
 class NodeStores {
  public:
-  // `placement`: its owner keeps it as map() says.
-  NodeStores(NodeId self, state::ClusterMap kept, const meta::Placement& placement, ShardCount shards,
-             PeerOutbox& peers);
+  // `placement`: its owner keeps it as map() says. `cache` may be null.
+  NodeStores(NodeId self, meta::SharedMap kept, meta::MapCache* cache, const meta::Placement& placement,
+             ShardCount shards, PeerOutbox& peers);
 
-  [[nodiscard]] const state::ClusterMap& map() const { return map_; }    // in force
+  [[nodiscard]] const state::ClusterMap& map() const { return map_->map; }  // in force
+  [[nodiscard]] const meta::Placement& placement_of_map() const { return map_->placement; }
   [[nodiscard]] ReplicaId replica_of(ShardId shard, NodeId node) const;  // 0: the shard has left that node
   // False: its store was lost, or its shard has left it.
   [[nodiscard]] bool stands(ShardId shard, ReplicaId replica) const {
     return replica_of(shard, node_of(replica)) == replica;
   }
-  [[nodiscard]] std::uint64_t version() const { return map_.version(); }  // 0: nothing has ever changed
+  [[nodiscard]] std::uint64_t version() const { return map().version(); }  // 0: nothing has ever changed
   // Of the newest map that was heard of. Other nodes of the process must hear of it before it is kept.
-  [[nodiscard]] std::uint64_t newest_version() const { return newest().version(); }
+  [[nodiscard]] std::uint64_t newest_version() const { return newest().map.version(); }
 
   // The map may be newer than what is known here: that of a shard's state, if it keeps one; or another node's.
   void see(Shard& shard, Outputs& out);
@@ -55,17 +56,19 @@ class NodeStores {
   void check_invariants() const;
 
  private:
-  [[nodiscard]] const state::ClusterMap& newest() const { return newer_.version() > 0 ? newer_ : map_; }
+  [[nodiscard]] const meta::MapSnapshot& newest() const { return newer_ ? *newer_ : *map_; }
   void tell(NodeId node, std::uint64_t version);  // what is newer than that
-  void put_in_force(state::ClusterMap map);
+  void keep(meta::SharedMap newer, Outputs& out);
+  void put_in_force(meta::SharedMap kept);
 
   NodeId self_;
+  meta::MapCache* cache_;
   const meta::Placement& placement_;
   ShardCount shards_;
   PeerOutbox& peers_;
-  state::ClusterMap map_;    // in force
-  state::ClusterMap newer_;  // being kept; version 0: none is
-  MonoTime paused_until_;    // until then, maps from other processes are ignored
+  meta::SharedMap map_;    // in force
+  meta::SharedMap newer_;  // being kept; null if none is
+  MonoTime paused_until_;  // until then, maps from other processes are ignored
   std::map<NodeId, std::uint64_t> since_;
   std::map<NodeId, std::uint64_t> versions_;  // that peers have, or were told
   std::map<NodeId, std::uint64_t> said_;      // that they have

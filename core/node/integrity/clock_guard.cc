@@ -41,8 +41,8 @@ void ClockGuard::follow_map(Now now) {
   const auto is_sole_voter = [this](ShardId shard) {
     return may_be_sole_voter(config_.node, placement_.holders_of(shard));
   };
-  has_witnesses_ =
-      placement_.domains() >= meta::replicas_wanted && std::ranges::none_of(placement_.raft_groups(), is_sole_voter);
+  has_witnesses_ = placement_.domains() >= meta::replicas_wanted &&
+                   std::ranges::none_of(placement_.shards_at(config_.node), is_sole_voter);
   evaluate(now);
 }
 
