@@ -35,6 +35,7 @@ struct Tick {};  // next_deadline() has come (or not: a spurious one changes not
 struct SessionOpened {  // a WebSocket stands
   SessionId session;
   Address address{};
+  bool has_moved = false;  // from another thread, which has counted it against the limit of its address
 };
 struct SessionFrame {  // one binary message of it, at most websocket_message_bytes_max
   SessionId session;

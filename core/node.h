@@ -12,6 +12,7 @@
 
 #include <map>
 #include <memory>
+#include <string_view>
 #include <vector>
 
 #include "core/base/account_policy.h"
@@ -79,6 +80,9 @@ class Node {
   // True while a new cluster waits for its first feature level, without which it accepts no files.
   [[nodiscard]] bool is_forming() const;
   [[nodiscard]] bool is_peer(NodeId node) const;  // another member of the cluster
+  // Returns the leader of the user's shard if a session's first message is a Hello, or else 0. Any node can serve the
+  // session, but that one needs the fewest frames between nodes.
+  [[nodiscard]] NodeId best_node_for(std::string_view first_message) const;
 
   // It and the nodes that it has links to hold more than half of its region's replicas: else it can do little or
   // nothing.

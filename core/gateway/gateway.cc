@@ -75,7 +75,7 @@ void Gateway::opened(Now now, const SessionOpened& input, Outputs& out) {
     return;
   }
   const Rate rate = Rate::per_token_ms(limits_.connection_address_burst, limits_.connection_address_refill_ms);
-  if (!is_loopback(input.address) && !connections_.at(input.address).take(now.mono, rate)) {
+  if (!input.has_moved && !is_loopback(input.address) && !connections_.at(input.address).take(now.mono, rate)) {
     out.push_back(limit_reached(LimitId::connection_address_burst));
 
     out.push_back(

@@ -236,6 +236,12 @@ TEST_F(GatewayTest, one_address_cannot_open_sockets_without_end) {
   EXPECT_FALSE(was_closed(60));
 }
 
+TEST_F(GatewayTest, a_session_from_another_thread_does_not_count_against_its_address_again) {
+  limits.connection_address_burst = 1;
+  for (std::uint64_t id = 1; id <= 4; ++id) gateway.opened(now, SessionOpened{SessionId(id), {9}, id % 2 == 1}, out);
+  for (std::uint64_t id = 1; id <= 4; ++id) EXPECT_EQ(was_closed(id), id == 4) << id;
+}
+
 TEST_F(GatewayTest, a_proxy_on_this_machine_speaks_for_many) {
   limits.connection_address_burst = 50;
 

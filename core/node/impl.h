@@ -84,6 +84,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   [[nodiscard]] bool ready() const { return started_ && replay_.is_over() && router_.all_led(); }
   [[nodiscard]] bool is_forming() const;
   [[nodiscard]] bool is_peer(NodeId node) const;
+  [[nodiscard]] NodeId best_node_for(std::string_view first_message) const;
 
   [[nodiscard]] bool handed_over() const { return leadership_.handed_over(); }
   [[nodiscard]] std::uint64_t memory_bytes() const;

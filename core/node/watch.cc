@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/node/impl.h"
+#include "core/wire/frames.h"
 
 namespace chasqui {
 
@@ -35,6 +36,17 @@ bool Node::is_forming() const {
 }
 bool Node::is_peer(NodeId node) const {
   return impl_->is_peer(node);
+}
+
+NodeId Node::best_node_for(std::string_view first_message) const {
+  return impl_->best_node_for(first_message);
+}
+
+NodeId Node::Impl::best_node_for(std::string_view first_message) const {
+  const auto message = wire::parse_client_message(first_message);
+  if (!message.ok() || message->frames().empty()) return {};
+  const UserId user(message->frames(0).hello().user());
+  return is_valid(user) ? router_.of_user(user).leader : NodeId();
 }
 
 bool Node::Impl::is_forming() const {

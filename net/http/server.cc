@@ -93,6 +93,17 @@ void Server::replace(HttpConnection& connection, std::shared_ptr<WebSocketSessio
   sessions_.emplace(by->number(), std::move(by));
 }
 
+// The claim bounds the connections that wait for this thread.
+void Server::adopt(Stream stream, const Address& address) {
+  stream.rewind_and_move(io_.get_executor());
+  auto claim = std::make_unique<DescriptorBudget::Claim>(config_.descriptors);
+  asio::post(io_, [this, address, stream = std::move(stream), claim = std::move(claim)]() mutable {
+    const auto session = std::make_shared<WebSocketSession>(*this, ++next_connection_, address, std::move(stream));
+    sessions_.emplace(session->number(), session);
+    session->resume();
+  });
+}
+
 void Server::forget(HttpConnection& connection) {
   cancel_wake(connection);
   https_.erase(connection.number());

@@ -54,12 +54,18 @@ struct BucketDiagnostics {
   std::string direct_url;
 };
 
+class Server;
+
 class ServerOwner {
  public:
   virtual void on_session_opened(SessionId session, const Address& address) = 0;
   virtual void on_session_frame(SessionId session, std::string bytes) = 0;
   virtual void on_session_writable(SessionId session, std::uint64_t bytes) = 0;
   virtual void on_session_closed(SessionId session) = 0;
+  // Returns another thread's server that should serve the session which begins with this message, or null. The session
+  // then closes here, without a frame. There it opens with on_session_moved_in(), and delivers all its frames.
+  [[nodiscard]] virtual Server* server_for(std::string_view /*first_message*/) { return nullptr; }
+  virtual void on_session_moved_in(SessionId session, const Address& address) { on_session_opened(session, address); }
   virtual void on_call_abandoned(CallId call) = 0;
   // Only where the server `has_api`. Answered by Server::answer().
   virtual void on_api_request(CallId /*call*/, ApiRequest /*request*/) {}
@@ -170,6 +176,7 @@ class Server {
 
   // For connections.
   void replace(HttpConnection& connection, std::shared_ptr<WebSocketSession> by);
+  void adopt(Stream stream, const Address& address);  // from another server's thread
   void abandon(CallId call);
   [[nodiscard]] std::shared_ptr<HttpConnection> connection_of(CallId call) const;
   [[nodiscard]] std::size_t sockets_that_wait() const;

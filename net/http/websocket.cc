@@ -79,6 +79,35 @@ void WebSocketSession::start(std::shared_ptr<const HttpRequest> request, std::st
   server_.wake_at(*this, close_by_);
 }
 
+// A Beast stream is tied to its event loop, and opens only through an upgrade. A moved connection therefore gets a new
+// stream, and a second upgrade that the client does not see.
+void WebSocketSession::resume() {
+  namespace http = boost::beast::http;
+  auto request = std::make_shared<HttpRequest>(http::verb::get, "/", 11);
+  request->set(http::field::host, "localhost");
+  request->set(http::field::connection, "upgrade");
+  request->set(http::field::upgrade, "websocket");
+  request->set(http::field::sec_websocket_version, "13");
+  request->set(http::field::sec_websocket_key, "AAAAAAAAAAAAAAAAAAAAAA==");
+  has_moved_in_ = true;
+  stream().discard_writes(true);
+  start(std::move(request), "");
+}
+
+// The other thread reads everything since the upgrade again, including what Beast has read ahead. The recording
+// therefore stops as soon as this thread has anything to write.
+bool WebSocketSession::move_elsewhere(std::string_view first_message) {
+  if (!stream().is_recording()) return false;
+  Server* other = server_.owner_.server_for(first_message);
+  if (other == nullptr) {
+    stream().stop_recording();
+    return false;
+  }
+  other->adopt(std::move(stream()), address());
+  end();
+  return true;
+}
+
 void WebSocketSession::on_open(ErrorCode error) {
   if (error || is_ended_) {
     return end();
@@ -86,7 +115,13 @@ void WebSocketSession::on_open(ErrorCode error) {
   close_by_ = MonoTime::never();
   is_open_ = true;
   stream().message_ended();
-  server_.owner_.on_session_opened(id(), address());
+  if (has_moved_in_) {
+    stream().discard_writes(false);
+    server_.owner_.on_session_moved_in(id(), address());
+  } else {
+    stream().start_recording();
+    server_.owner_.on_session_opened(id(), address());
+  }
   server_.cancel_wake(*this);  // the timeout of the upgrade
   server_.wake_at(*this, ping_time(mono_now(), server_.config_.limits));
   server_.wants_read(id());
@@ -119,6 +154,7 @@ void WebSocketSession::on_read(ErrorCode error) {
     return close(websocket::close_code::unknown_data, "text frames are not supported: send binary messages");
   }
   std::string bytes = boost::beast::buffers_to_string(in_.data());
+  if (move_elsewhere(bytes)) return;
   in_.consume(in_.size());
   constexpr std::size_t kept_bytes_max = 4096;
   if (in_.capacity() > kept_bytes_max) {
@@ -129,6 +165,7 @@ void WebSocketSession::on_read(ErrorCode error) {
 }
 
 void WebSocketSession::on_control_frame() {
+  stream().stop_recording();
   if (socket_.is_message_done()) {
     stream().message_ended();  // what came was no part of a message
   }
@@ -145,6 +182,7 @@ void WebSocketSession::send(std::string bytes) {
   if (close_by_ != MonoTime::never() || !is_open_) {
     return;
   }
+  stream().stop_recording();
   const bool joins = out_.size() > (writing_ ? 1U : 0U) &&
                      out_.back().size() + bytes.size() <= server_.config_.limits.websocket_message_bytes_max;
   if (joins) {
@@ -267,6 +305,7 @@ void WebSocketSession::ping(MonoTime now) {
     return;
   }
   pinging_ = true;
+  stream().stop_recording();
   socket_.async_ping({}, [self = shared_from_this()](ErrorCode) { self->pinging_ = false; });
 }
 

@@ -23,6 +23,8 @@ class WebSocketSession final : public Connection, public std::enable_shared_from
 
   // Answers the upgrade; then the owner hears of the session. `subprotocol`: echoed unless empty.
   void start(std::shared_ptr<const HttpRequest> request, std::string subprotocol);
+  // Replaces start() for a stream whose upgrade another thread has completed.
+  void resume();
 
   void send(std::string bytes);
   void close(std::uint16_t code, std::string reason);
@@ -42,6 +44,7 @@ class WebSocketSession final : public Connection, public std::enable_shared_from
   [[nodiscard]] SessionId id() const { return SessionId(number()); }
   void on_open(ErrorCode error);
   void on_read(ErrorCode error);
+  [[nodiscard]] bool move_elsewhere(std::string_view first_message);
   void on_written(ErrorCode error);
   void on_control_frame();
   [[nodiscard]] bool has_small_output() const;
@@ -64,6 +67,7 @@ class WebSocketSession final : public Connection, public std::enable_shared_from
   bool is_open_ = false;      // the owner has heard of it
   bool is_reported_ = false;  // the owner has heard of its end
   bool is_ended_ = false;
+  bool has_moved_in_ = false;
   bool reading_wanted_ = true;
   bool reading_ = false;
   bool writing_ = false;

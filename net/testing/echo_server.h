@@ -41,6 +41,7 @@ class Echo final : public ServerOwner {
     });
   }
 
+  std::atomic<Echo*> moves_to{nullptr};  // gets the sessions, and must outlive this server
   std::atomic<int> opened{0};
   std::atomic<int> closed{0};
   std::atomic<int> abandoned{0};
@@ -53,6 +54,9 @@ class Echo final : public ServerOwner {
   void on_session_opened(SessionId session, const Address&) override {
     sessions_.push_back(session);
     opened++;
+  }
+  Server* server_for(std::string_view) override {
+    return moves_to != nullptr ? &moves_to.load()->thread_.server() : nullptr;
   }
   void on_session_frame(SessionId session, std::string bytes) override {
     if (bytes == "bye") {

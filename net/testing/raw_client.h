@@ -120,12 +120,14 @@ class RawClient {
     in_.erase(0, answer.size());
     return answer;
   }
+  static std::string upgrade_request(const std::string& fields = "") {
+    return "GET /v1/connect HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+           "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n" +
+           fields + "\r\n";
+  }
   // "": the upgrade stands; else what was answered instead.
   std::string upgrade(const std::string& fields = "Sec-WebSocket-Protocol: chasqui.v1\r\n") {
-    const std::string answer = http(
-        "GET /v1/connect HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-        "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n" +
-        fields + "\r\n");
+    const std::string answer = http(upgrade_request(fields));
     upgrade_answer = answer;
     return answer.rfind("HTTP/1.1 101 ", 0) == 0 ? "" : answer + " ";
   }

@@ -2,10 +2,12 @@
 
 #include <openssl/err.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <boost/asio/error.hpp>
 #include <boost/asio/ssl/error.hpp>
 #include <cerrno>
+#include <utility>
 
 #include "core/base/check.h"
 #include "net/clock.h"
@@ -29,7 +31,23 @@ char* Stream::scratch_of_thread() {
   return scratch.get();
 }
 
-void Stream::came(std::size_t bytes) {
+// OpenSSL keeps its state, because the descriptor stays the same.
+void Stream::rewind_and_move(const executor_type& to) {
+  CHASQUI_ASSERT(is_recording() && is_write_idle(), "a stream moves only if no byte can be lost");
+  unread_.insert(0, *std::exchange(recorded_, nullptr));
+  on_shutdown_ = nullptr;
+  rate_timer_.reset();
+  ErrorCode error;
+  const asio::ip::tcp protocol = socket_.local_endpoint(error).protocol();
+  const int descriptor = socket_.release(error);
+  socket_ = Socket(to);
+  if (error) return;
+  socket_.assign(protocol, descriptor, error);
+  if (error) ::close(descriptor);
+  socket_.non_blocking(true, error);
+}
+
+void Stream::count_read(std::size_t bytes) {
   if (bytes == 0) {
     return;
   }

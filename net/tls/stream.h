@@ -48,6 +48,15 @@ class Stream {
 
   // Bytes that somebody has read too much of: the next read begins with them.
   void unread(std::string bytes) { unread_ = std::move(bytes); }
+  // Keeps a copy of the bytes that are read from now on, unless there are more than a few kilobytes.
+  void start_recording() { recorded_ = std::make_unique<std::string>(); }
+  void stop_recording() { recorded_.reset(); }
+  [[nodiscard]] bool is_recording() const { return recorded_ != nullptr; }
+  // Rebinds an idle, recording stream to another event loop, where reading starts again with the recorded bytes. If
+  // that fails, the stream is closed.
+  void rewind_and_move(const executor_type& to);
+  // While this is on, async_write_some() succeeds without sending anything.
+  void discard_writes(bool on) { discards_writes_ = on; }
   // When bytes came last; since when the unfinished message has been coming.
   [[nodiscard]] MonoTime heard() const { return heard_; }
   [[nodiscard]] MonoTime message_begun() const { return message_begun_; }
@@ -106,7 +115,17 @@ class Stream {
   [[nodiscard]] Try try_drain();  // reads and drops
 
   // Bytes came: counts them against the rate.
-  void came(std::size_t bytes);
+  void count_read(std::size_t bytes);
+  template <class Buffers>
+  void came(const Buffers& buffers, std::size_t bytes) {
+    count_read(bytes);
+    if (!recorded_) return;
+    constexpr std::size_t recorded_bytes_max = 4096;
+    const std::size_t before = recorded_->size();
+    if (before + bytes > recorded_bytes_max) return stop_recording();
+    recorded_->resize(before + bytes);
+    boost::asio::buffer_copy(boost::asio::buffer(*recorded_) + before, buffers);
+  }
   [[nodiscard]] Duration read_wait();  // until one may read again
   [[nodiscard]] Timer& rate_timer(Duration wait);
   // The buffers' beginning in one piece: a TLS record and a system call cost more than a copy of 16 KiB.
@@ -167,7 +186,7 @@ class Stream {
         return self.complete(posted_error, posted_bytes);
       }
       if (at == At::Reading) {
-        stream.came(bytes);
+        stream.came(buffers, bytes);
         return self.complete(error, bytes);
       }
       if (error) {
@@ -177,7 +196,7 @@ class Stream {
       if (!stream.unread_.empty() || into.size() == 0) {
         const std::size_t taken = boost::asio::buffer_copy(into, boost::asio::buffer(stream.unread_));
         stream.unread_.erase(0, taken);
-        stream.came(taken);
+        stream.came(buffers, taken);
         return post(self, {}, taken);
       }
       if (const Duration wait = stream.read_wait(); wait.ns > 0) {
@@ -193,7 +212,7 @@ class Stream {
         at = At::Waiting;
         return stream.wait_for(tried.result, self);
       }
-      stream.came(tried.bytes);
+      stream.came(buffers, tried.bytes);
       if (at == At::Begin) {
         return post(self, tried.error, tried.bytes);
       }
@@ -225,7 +244,9 @@ class Stream {
         return finish(self, error, bytes);
       }
       Try tried = stream.try_write_unsent();
-      if (tried.result == Try::Result::Done && boost::asio::buffer_size(buffers) > 0) {
+      if (stream.discards_writes_) {
+        tried.bytes = boost::asio::buffer_size(buffers);
+      } else if (tried.result == Try::Result::Done && boost::asio::buffer_size(buffers) > 0) {
         if (!stream.ssl_) {
           at = At::Writing;
           return stream.socket_.async_write_some(buffers, std::move(self));
@@ -282,7 +303,9 @@ class Stream {
   TokenBucket rate_;
   std::string unread_;
   std::string unsent_;  // the rest of a write_now()
+  std::unique_ptr<std::string> recorded_;
   int writes_in_progress_ = 0;
+  bool discards_writes_ = false;
   std::function<void()> on_shutdown_;
   MonoTime heard_;
   MonoTime message_begun_ = MonoTime::never();

@@ -79,10 +79,7 @@ TEST_F(ServerTls, a_session_runs_over_tls_and_large_messages_pass) {
   TlsClient client(echo.port(), **trusting, "127.0.0.1");
   ASSERT_TRUE(client.is_agreed) << tls_error_text();
   EXPECT_STREQ(SSL_get_version(client.ssl.get()), "TLSv1.3");
-  const std::string upgraded = client.say(
-      "GET /v1/connect HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: "
-      "13\r\n"
-      "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n");
+  const std::string upgraded = client.say(RawClient::upgrade_request());
   EXPECT_EQ(upgraded.substr(0, 13), "HTTP/1.1 101 ");
   std::string answer = client.say(RawClient::frame(2, std::string(100'000, 'x')));
   while (answer.size() < 200'010) {
@@ -92,6 +89,20 @@ TEST_F(ServerTls, a_session_runs_over_tls_and_large_messages_pass) {
     answer.append(more, static_cast<std::size_t>(got));
   }
   EXPECT_EQ(answer.substr(10), std::string(200'000, 'x'));
+}
+
+TEST_F(ServerTls, a_session_moves_to_another_thread_with_a_record_that_is_partly_read) {
+  const auto tls = TlsContext::server(path("cert.pem"), path("key.pem"));
+  ASSERT_TRUE(tls.ok()) << tls.status();
+  Echo target{Limits()};
+  Echo origin{Limits(), *tls};
+  origin.moves_to = &target;
+  TlsClient client(origin.port(), **TlsContext::client(path("cert.pem")), "127.0.0.1");
+  ASSERT_TRUE(client.say(RawClient::upgrade_request()).starts_with("HTTP/1.1 101 "));
+  EXPECT_EQ(client.say(RawClient::frame(2, "hi") + RawClient::frame(2, std::string(5'000, 'x'), false)).substr(2),
+            "hihi");
+  EXPECT_EQ(client.say(RawClient::frame(0, "x")).substr(4), std::string(10'002, 'x'));
+  EXPECT_EQ(target.opened, 1);
 }
 
 TEST_F(ServerTls, old_versions_and_weak_ciphers_are_not_spoken) {

@@ -82,8 +82,7 @@ void ProcessNodes::make_reactors() {
                                                   *stores_[place], files_, tls_, owner, failed_));
     all.push_back(reactors_.back().get());
   }
-  if (is_static) return;
-  for (Reactor* reactor : all) reactor->share_limits_with(all);
+  for (Reactor* reactor : all) reactor->set_siblings(all, !is_static);
 }
 
 absl::Status ProcessNodes::listen() {

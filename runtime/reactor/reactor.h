@@ -101,7 +101,10 @@ class Reactor final : public ServerOwner, public AdminOwner {
   // Where frames to peers go; none: there are no peers.
   void set_exchange(PeerExchange* exchange) { exchange_ = exchange; }
   // `all`: the reactors of the process in order, including this one. See reactor_forwarding.cc. Call it before run().
-  void share_limits_with(std::vector<Reactor*> all) { siblings_ = std::move(all); }
+  void set_siblings(std::vector<Reactor*> all, bool shares_limits) {
+    siblings_ = std::move(all);
+    shares_limits_ = shares_limits;
+  }
   // Binds; `is_shared`: other reactors of this process have the same port. The admin socket is the first one's.
   [[nodiscard]] absl::Status listen(const Endpoint& endpoint, bool is_shared);
   [[nodiscard]] absl::Status listen_admin();
@@ -170,6 +173,8 @@ class Reactor final : public ServerOwner, public AdminOwner {
   void submit_operator_call(ApiCall call);
 
   // reactor_forwarding.cc
+  Server* server_for(std::string_view first_message) override;
+  void on_session_moved_in(SessionId session, const Address& address) override;
   void submit_call(ApiCall call);   // to the core node that keeps the call's limits
   void enqueue_call(ApiCall call);  // to this core node
   void abandon_forwarded(CallId call);
@@ -220,6 +225,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   std::map<CallId, std::shared_ptr<RequestBody>> passwords_;  // the calls of this node that have a password
   std::unordered_map<std::uint64_t, std::function<void(const MapAnswer&)>> map_calls_;  // by call
   std::vector<Reactor*> siblings_{this};
+  bool shares_limits_ = false;
   std::map<CallId, std::pair<Reactor*, CallId>> forwarded_;  // calls from siblings, with their origin and ID there
   std::vector<Input> inputs_;
   Outputs outputs_;

@@ -1,4 +1,4 @@
-// Passes HTTP calls between the reactors of a process.
+// Passes sessions and HTTP calls between the reactors of a process.
 //
 // Each core node has its own rate limits and password workers, and the kernel assigns connections to threads at random.
 // To keep the threads from multiplying these limits, one core node serves all calls that count against the same limit.
@@ -8,6 +8,16 @@
 #include "runtime/reactor/reactor.h"
 
 namespace chasqui {
+
+Server* Reactor::server_for(std::string_view first_message) {
+  if (siblings_.size() == 1 || is_stopping_) return nullptr;
+  const auto best = std::ranges::find(siblings_, node_.best_node_for(first_message), &Reactor::node_id);
+  return best == siblings_.end() || *best == this ? nullptr : &(*best)->server_;
+}
+
+void Reactor::on_session_moved_in(SessionId session, const Address& address) {
+  inputs_.emplace_back(SessionOpened{session, address, true});
+}
 
 void Reactor::enqueue_call(ApiCall call) {
   if (call.body && api::has_password(api::routes()[call.operation]))
@@ -20,7 +30,7 @@ void Reactor::submit_call(ApiCall call) {
   const ShardCount threads{static_cast<std::uint32_t>(siblings_.size())};
   const bool is_by_user = call.token && is_valid(call.token->user) && !api::has_password(api::routes()[call.operation]);
   Reactor& target = *siblings_[is_by_user ? first_cell_shard_of(call.token->user, threads).value() : 0];
-  if (&target == this) return enqueue_call(std::move(call));
+  if (&target == this || !shares_limits_) return enqueue_call(std::move(call));
   boost::asio::post(target.io_, [this, &target, call = std::move(call)]() mutable {
     const CallId id = target.server_.new_call();
     target.forwarded_[id] = {this, std::exchange(call.call, id)};
@@ -29,6 +39,7 @@ void Reactor::submit_call(ApiCall call) {
 }
 
 void Reactor::abandon_forwarded(CallId call) {
+  if (!shares_limits_) return;
   for (Reactor* sibling : siblings_) {
     if (sibling == this) continue;
     boost::asio::post(sibling->io_, [&target = *sibling, origin = std::pair(this, call)] {
