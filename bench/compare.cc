@@ -1,4 +1,4 @@
-// bench_compare: the server CPU per message of two chasquid builds, under the load of bench_throughput.
+// bench_compare: the server CPU per message of two builds or thread counts, under the load of bench_throughput.
 //
 // The speed of a shared machine drifts by more than most optimizations gain. So both builds run at the same time and
 // take short turns. In a round, each handles the same number of messages, and the result is the median of the rounds'
@@ -15,6 +15,7 @@
 #include <chrono>
 #include <cmath>
 #include <cstdio>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -28,7 +29,10 @@ namespace chasqui::bench::compare {
 namespace {
 
 struct Settings {
-  std::array<std::string, 2> programs{"", program_folder() + "/chasquid"};  // before and after
+  std::array<std::string, 2> programs{program_folder() + "/chasquid",
+                                      program_folder() + "/chasquid"};  // before and after
+  std::vector<std::size_t> threads{1};                                  // of both, or before and after
+  std::size_t rate = 0;                                                 // messages per second; 0: a closed loop
   std::size_t nodes = 1;
   std::size_t pairs = 50;
   std::size_t window = 16;
@@ -41,6 +45,9 @@ struct Settings {
 
   [[nodiscard]] std::size_t devices() const { return 2 * pairs; }
   [[nodiscard]] std::size_t sends_per_turn() const { return std::max(2 * window, turn_messages / devices()); }
+  [[nodiscard]] std::size_t messages_per_turn() const {
+    return rate > 0 ? turn_messages : devices() * sends_per_turn();
+  }
 };
 
 using Round = std::array<double, 2>;  // the microseconds of CPU per message, before and after
@@ -53,15 +60,36 @@ class Turns {
   }
 
   absl::Status run(std::size_t half) {
+    settings_.rate > 0 ? send_at_rate(half) : fill_windows(half);
+    return devices_.wait([this] { return pending_; }, "acknowledgements and deliveries are missing");
+  }
+
+ private:
+  // Both halves get the same Poisson arrivals.
+  void send_at_rate(std::size_t half) {
+    std::exponential_distribution<double> gap_us(static_cast<double>(settings_.rate) / 1e6);
+    auto due = std::chrono::steady_clock::now();
+    for (std::size_t i = 0; i < settings_.turn_messages; ++i) {
+      due += std::chrono::microseconds(whole(gap_us(random_[half])));
+      timer_.expires_at(due);
+      bool is_due = false;
+      timer_.async_wait([&is_due](boost::system::error_code) { is_due = true; });
+      while (!is_due) devices_.io().run_one();
+      const std::size_t device = (half * settings_.devices()) + (random_[half]() % settings_.devices());
+      unsent_[device] = 1;
+      pending_ += 2;
+      send(device);
+    }
+  }
+
+  void fill_windows(std::size_t half) {
     for (std::size_t device = half * settings_.devices(); device < (half + 1) * settings_.devices(); ++device) {
       unsent_[device] = settings_.sends_per_turn();
       pending_ += 2 * unsent_[device];
       for (std::size_t i = 0; i < settings_.window; ++i) send(device);
     }
-    return devices_.wait([this] { return pending_; }, "acknowledgements and deliveries are missing");
   }
 
- private:
   void send(std::size_t device) {
     if (unsent_[device] == 0) return;
     --unsent_[device];
@@ -80,14 +108,19 @@ class Turns {
 
   const Settings& settings_;
   Devices& devices_;
+  boost::asio::steady_timer timer_{devices_.io()};
+  std::array<std::mt19937_64, 2> random_;
   std::vector<std::size_t> unsent_;  // by device, in this turn
   std::size_t pending_ = 0;          // acknowledgements and deliveries
 };
 
 absl::StatusOr<std::vector<Round>> measure_run(const Settings& settings, std::size_t first_build) {
   const TemporaryFolder folder(settings.folder);
-  std::array builds{Servers(folder.path() + "/0", {.nodes = settings.nodes, .program = settings.programs[0]}),
-                    Servers(folder.path() + "/1", {.nodes = settings.nodes, .program = settings.programs[1]})};
+  std::array builds{
+      Servers(folder.path() + "/0",
+              {.nodes = settings.nodes, .threads = settings.threads.front(), .program = settings.programs[0]}),
+      Servers(folder.path() + "/1",
+              {.nodes = settings.nodes, .threads = settings.threads.back(), .program = settings.programs[1]})};
   Devices devices;
   for (const std::size_t build : {first_build, 1 - first_build}) {
     CHASQUI_TRY(builds[build].start());
@@ -100,7 +133,7 @@ absl::StatusOr<std::vector<Round>> measure_run(const Settings& settings, std::si
   constexpr std::size_t warm_up_turns = 6;
   for (std::size_t turn = 0; turn < warm_up_turns; ++turn) CHASQUI_TRY(turns.run(turn % 2));
 
-  const auto messages = static_cast<double>(settings.devices() * settings.sends_per_turn());
+  const auto messages = static_cast<double>(settings.messages_per_turn());
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(settings.seconds);
   std::vector<Round> rounds;
   do {
@@ -149,6 +182,8 @@ void print(const Settings& settings, const std::vector<Round>& rounds) {
                                      {"after", settings.programs[1]},
                                      {"nodes", settings.nodes},
                                      {"devices", settings.devices()},
+                                     {"threads", {settings.threads.front(), settings.threads.back()}},
+                                     {"offered_per_s", settings.rate},
                                      {"window", settings.window},
                                      {"text_bytes", settings.text_bytes},
                                      {"runs", settings.runs},
@@ -164,6 +199,8 @@ void print(const Settings& settings, const std::vector<Round>& rounds) {
   std::printf("machine         %s, load average %s\n", machine().c_str(), load_average().c_str());
   std::printf("load            nodes %zu, devices %zu, window %zu, %zu bytes per message, %zu rounds\n", settings.nodes,
               settings.devices(), settings.window, settings.text_bytes, rounds.size());
+  if (settings.rate > 0) std::printf("offered rate    %zu messages/s, instead of the window\n", settings.rate);
+  std::printf("threads         %zu before, %zu after\n", settings.threads.front(), settings.threads.back());
   std::printf("before          %.1f us of CPU per message (%s)\n", all.before_us, settings.programs[0].c_str());
   std::printf("after           %.1f us of CPU per message (%s)\n", all.after_us, settings.programs[1].c_str());
   std::printf("after / before  median %.3f (95 %% interval %.3f to %.3f), quartiles %.3f and %.3f, totals %.3f\n",
@@ -190,11 +227,16 @@ absl::Status run(const Settings& settings) {
 
 int bench_compare(int argc, char** argv) {
   chasqui::bench::compare::Settings settings;
-  CLI::App app("Compare the CPU per message of two chasquid builds in alternating rounds");
+  CLI::App app("Compare the CPU per message of two chasquid builds or thread counts in alternating rounds");
   app.option_defaults()->always_capture_default();
-  app.add_option("before", settings.programs[0], "The baseline chasquid")->required()->check(CLI::ExistingFile);
+  app.add_option("before", settings.programs[0], "The baseline chasquid")->check(CLI::ExistingFile);
   app.add_option("after", settings.programs[1], "The chasquid to compare with it")->check(CLI::ExistingFile);
   app.add_option("--nodes", settings.nodes, "Server processes per build")->check(CLI::Range(1, 9));
+  app.add_option("--threads", settings.threads, "Threads per process: one number, or two for before and after")
+      ->expected(1, 2)
+      ->check(CLI::Range(1, 64));
+  app.add_option("--rate", settings.rate, "Offer this many messages per second instead of keeping a window full")
+      ->check(CLI::Range(1, 100'000));
   app.add_option("--pairs", settings.pairs, "Pairs of devices per build")->check(CLI::Range(1, 100'000));
   app.add_option("--window", settings.window, "Messages in flight per device")->check(CLI::Range(1, 1000));
   app.add_option("--bytes", settings.text_bytes, "Size of a message's text")->check(CLI::Range(1, 65'536));
@@ -205,6 +247,7 @@ int bench_compare(int argc, char** argv) {
   app.add_option("--folder", settings.folder, "Directory for temporary server data")->check(CLI::ExistingDirectory);
   app.add_flag("--json", settings.json, "Print one JSON object");
   CLI11_PARSE(app, argc, argv);
+  if (settings.rate > 0 && app.count("--turn") == 0) settings.turn_messages = settings.rate;  // one second
   const absl::Status status = chasqui::bench::compare::run(settings);
   if (!status.ok()) std::fprintf(stderr, "bench_compare: %s\n", std::string(status.message()).c_str());
   return status.ok() ? 0 : 1;

@@ -4,7 +4,8 @@
 // the work of all nodes in the measured period, divided by the messages accepted in it. It therefore includes group
 // deliveries, receipts, typing and keep-alives.
 //
-// --find-rate searches for the highest rate instead, and --against repeats either measurement with two servers.
+// --find-rate searches for the highest rate instead, and --count counts instructions. --against repeats any of these
+// measurements with two servers.
 #include <CLI/App.hpp>
 #include <CLI/Config.hpp>
 #include <CLI/Formatter.hpp>
@@ -61,7 +62,8 @@ absl::StatusOr<Measurement> measure(const Settings& settings, const RunFolders& 
   CHASQUI_ASSIGN(groups, load_devices(folders.store, settings.population, servers, devices));
   CHASQUI_TRY(connect_devices(settings, devices));
   Traffic traffic(settings.traffic, settings.population, groups, devices);
-  const auto method = settings.finds_rate ? find_highest_rate : measure_costs;
+  const auto at_one_rate = settings.servers.uses_callgrind ? count_work : measure_costs;
+  const auto method = settings.finds_rate ? find_highest_rate : at_one_rate;
   CHASQUI_ASSIGN(measurement, method(settings, servers, devices, traffic));
   measurement.figures["deliveries_verified"] = traffic.counts().deliveries;
   return measurement;
@@ -97,6 +99,7 @@ absl::Status run(Settings settings) {
   Report report{{"bench", "realistic"}};
   const TemporaryFolder folder(settings.folder);
   Setup fill = settings;
+  fill.servers.uses_callgrind = false;
   if (compares) fill.servers.program = settings.baseline;  // an older server cannot open the store of a newer one
   CHASQUI_ASSIGN(folders, prepare_run(fill, folder.path(), report));
   report.insert({{"tls", settings.tls},
@@ -115,7 +118,7 @@ absl::Status run(Settings settings) {
   if (settings.finds_rate) report["p99_limit_ms"] = settings.p99_ms_max;
   if (compares) {
     report.insert({{"before", settings.baseline}, {"after", options.program}, {"runs", settings.pairs}});
-  } else if (!settings.finds_rate) {
+  } else if (!settings.finds_rate && !options.uses_callgrind) {
     CHASQUI_ASSIGN(session_kib, measure_session_kib(folder.path() + "/empty", options, settings.population.online));
     report["memory_kib_per_session"] = session_kib;
   }
@@ -149,11 +152,18 @@ int bench_realistic(int argc, char** argv) {
   app.add_option("--against", settings.baseline, "An older chasquid to compare with, which also fills the store")
       ->check(CLI::ExistingFile);
   add_number(app, "--runs", settings.pairs, 1, 1000, "Runs of each server with --against");
-  app.add_flag("--find-rate", settings.finds_rate, "Search from --rate for the highest rate that meets --max-p99");
+  add_count_options(app, settings.servers, settings.profile);
+  app.add_flag("--find-rate", settings.finds_rate, "Search from --rate for the highest rate that meets --max-p99")
+      ->excludes("--count");
   add_number(app, "--max-p99", settings.p99_ms_max, 1, 400, "Latency limit of --find-rate in ms");
   add_number(app, "--max-rate", settings.messages_per_s_max, rate_min, 100'000, "Highest rate that --find-rate tries");
   add_number(app, "--step-seconds", settings.step_s, 1, 3600, "Measured time per rate with --find-rate");
   CLI11_PARSE(app, argc, argv);
+  if (settings.servers.uses_callgrind) {  // A server under Callgrind sustains only a tenth of the default load.
+    if (app.count("--rate") == 0) settings.traffic.messages_per_s /= 10;
+    if (app.count("--devices") == 0) settings.population.online /= 10;
+    if (app.count("--conversations") == 0) settings.population.direct_chats /= 10;
+  }
   const absl::Status status = chasqui::bench::realistic::run(settings);
   if (!status.ok()) std::fprintf(stderr, "bench_realistic: %s\n", std::string(status.message()).c_str());
   return status.ok() ? 0 : 1;

@@ -8,6 +8,7 @@ int bench_group(int argc, char** argv);
 int bench_idle(int argc, char** argv);
 int bench_isolation(int argc, char** argv);
 int bench_latency(int argc, char** argv);
+int bench_readers(int argc, char** argv);
 int bench_realistic(int argc, char** argv);
 int bench_soak(int argc, char** argv);
 int bench_storm(int argc, char** argv);

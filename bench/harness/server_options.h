@@ -18,4 +18,11 @@ inline void add_server_options(CLI::App& app, Servers::Options& options) {
   app.add_option("--server", options.program, "Another chasquid to measure")->check(CLI::ExistingFile);
 }
 
+inline void add_count_options(CLI::App& app, Servers::Options& options, std::string& profile) {
+  CLI::Option* count =
+      app.add_flag("--count", options.uses_callgrind, "Count instructions and allocations with Callgrind");
+  app.add_option("--profile", profile, "Save the profile of --count in this file, for callgrind_annotate")
+      ->needs(count);
+}
+
 }  // namespace chasqui::bench

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "bench/harness/callgrind.h"
 #include "core/base/check.h"
 
 namespace chasqui::bench {
@@ -65,6 +66,7 @@ Servers::Servers(const std::string& folder, const Options& options) : options_(o
     std::filesystem::create_directories(own);
     all_.push_back(
         std::make_unique<ServerProcess>(program, own + "/data", options.limits, config_of(options, node, peers)));
+    if (options.uses_callgrind) all_.back()->set_wrapper(callgrind::wrapper(own));
   }
 }
 

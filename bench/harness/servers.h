@@ -22,6 +22,7 @@ class Servers {
     std::string program = {};     // empty: the chasquid next to this program
     std::string tls_folder = {};  // contains cert.pem and key.pem for client connections; empty: no TLS
     std::string limit_keys = {};  // lines for the [limits] section of the configuration
+    bool uses_callgrind = false;  // see callgrind.h
   };
   // Their data go into `folder`, which must be there.
   Servers(const std::string& folder, const Options& options);

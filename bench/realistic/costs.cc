@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "bench/harness/callgrind.h"
 #include "bench/harness/figures.h"
 #include "bench/realistic/kernel_counters.h"
 #include "bench/realistic/measurement.h"
@@ -149,6 +150,37 @@ absl::StatusOr<Measurement> measure_costs(const Load& load, Servers& servers, De
   figures["receipts_missing"] = traffic.receipts_missing();
   figures["sends_retried"] = devices.frames().refused_sends;
   return Measurement{std::move(figures), check_pace(load, latencies, accepted)};
+}
+
+// The counted period contains whole messages, from the typing notice to the last read receipt.
+absl::StatusOr<Measurement> count_work(const Load& load, Servers& servers, Devices& devices, Traffic& traffic) {
+  const auto run = [&](std::size_t seconds) {
+    const absl::Status status = traffic.run_messages(seconds * load.traffic.messages_per_s);
+    devices.io().run_for(std::chrono::milliseconds(1'500));
+    return status;
+  };
+  CHASQUI_TRY(callgrind::instrument(servers, true));
+  CHASQUI_TRY(run(load.warm_up_s));
+  CHASQUI_TRY(callgrind::reset(servers));
+  const Traffic::Counts before = traffic.counts();
+  traffic.latencies() = {};
+  CHASQUI_TRY(run(load.seconds));
+  CHASQUI_ASSIGN(counted, callgrind::collect(servers, load.profile));
+  CHASQUI_TRY(callgrind::instrument(servers, false));
+
+  const auto messages = static_cast<double>(traffic.counts().accepted - before.accepted);
+  Measurement measurement{
+      {{"deliveries_per_message", static_cast<double>(traffic.counts().deliveries - before.deliveries) / messages},
+       {"instructions_per_message", static_cast<double>(counted.instructions) / messages},
+       {"allocations_per_message", static_cast<double>(counted.allocations) / messages}},
+      absl::OkStatus()};
+  // A server with a backlog merges work, which lowers its counts.
+  if (const double median_ms = percentile(traffic.latencies().accepted, 500); median_ms > 100) {
+    measurement.pace = absl::AbortedError(absl::StrCat("under Callgrind, a message was accepted after ",
+                                                       whole(median_ms), " ms at the median: lower --rate"));
+  }
+  CHASQUI_TRY(traffic.finish());
+  return measurement;
 }
 
 }  // namespace chasqui::bench::realistic

@@ -1,6 +1,8 @@
 // Reads counters from /proc and /sys.
 #include "bench/realistic/kernel_counters.h"
 
+#include <unistd.h>
+
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -20,6 +22,39 @@ std::optional<std::uint64_t> io_counter(Servers& servers, std::string_view field
     sum += value;
   }
   return sum;
+}
+
+std::optional<double> cpu_wait_us(pid_t process) {
+  std::optional<double> sum;
+  std::error_code ignored;
+  for (const auto& thread : std::filesystem::directory_iterator(absl::StrCat("/proc/", process, "/task"), ignored)) {
+    double running_ns = 0;
+    double waiting_ns = 0;
+    if (std::ifstream(thread.path() / "schedstat") >> running_ns >> waiting_ns)
+      sum = sum.value_or(0) + (waiting_ns / 1'000);
+  }
+  return sum;
+}
+
+std::optional<double> cpu_wait_us(Servers& servers) {
+  double sum = 0;
+  for (std::size_t node = 0; node < servers.size(); ++node) {
+    const std::optional<double> waited = cpu_wait_us(servers.at(node).pid());
+    if (!waited) return std::nullopt;
+    sum += *waited;
+  }
+  return sum;
+}
+
+std::optional<double> stolen_us() {
+  constexpr int steal_column = 8;
+  std::ifstream file("/proc/stat");
+  std::string label;
+  double ticks = 0;
+  file >> label;
+  for (int column = 0; column < steal_column; ++column) file >> ticks;
+  if (!file) return std::nullopt;
+  return ticks * 1e6 / static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
 std::optional<std::uint64_t> loopback_bytes() {

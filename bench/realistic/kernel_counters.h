@@ -15,6 +15,12 @@ namespace chasqui::bench::realistic {
 // Returns the voluntary context switches of all threads that are still running.
 [[nodiscard]] std::optional<std::uint64_t> thread_sleeps(Servers& servers);
 
+// Returns how long the threads of a process, or of all servers, have been runnable without getting a CPU.
+[[nodiscard]] std::optional<double> cpu_wait_us(pid_t process);
+[[nodiscard]] std::optional<double> cpu_wait_us(Servers& servers);
+// Returns the CPU time that a hypervisor has withheld from this machine.
+[[nodiscard]] std::optional<double> stolen_us();
+
 // Returns the bytes that all processes have sent over loopback, including TCP/IP headers.
 [[nodiscard]] std::optional<std::uint64_t> loopback_bytes();
 

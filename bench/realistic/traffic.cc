@@ -50,6 +50,14 @@ absl::Status Traffic::drain() {
   return failure_;
 }
 
+absl::Status Traffic::run_messages(std::size_t count) {
+  planned_max_ = planned_ + count;
+  start(Clock::now(), Clock::time_point::max());
+  CHASQUI_TRY(devices_.wait([this] { return planned_max_ - planned_; }, "messages were not planned"));
+  planned_max_ = SIZE_MAX;
+  return drain();
+}
+
 absl::Status Traffic::finish() {
   CHASQUI_TRY(drain());
   CHASQUI_TRY(devices_.wait([this] { return visitors_.size(); }, "offline users did not finish their sync"));
@@ -68,6 +76,7 @@ void Traffic::plan_messages(Clock::time_point due) {
   if (is_stopped_) return;
   std::exponential_distribution<double> gap_s(static_cast<double>(options_.messages_per_s));
   for (const auto horizon = Clock::now() + lead_time; due <= horizon;) {
+    if (planned_ == planned_max_) return;
     const auto choice = options_.choose ? options_.choose(random_) : std::nullopt;
     if (choice || !options_.choose) plan_message(due, choice);
     due += std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(gap_s(random_)));

@@ -69,6 +69,8 @@ class Traffic {
   // Stops planning messages, and waits until all are accepted and have reached their online recipients. The traffic can
   // then start again, also at another rate.
   [[nodiscard]] absl::Status drain();
+  // Sends exactly `count` messages, and drains the traffic.
+  [[nodiscard]] absl::Status run_messages(std::size_t count);
   void set_rate(std::size_t messages_per_s) { options_.messages_per_s = messages_per_s; }
   // Stops the traffic and connects the offline users. Fails unless every message has reached each of its recipients
   // exactly once and no device has lost its connection.
@@ -118,6 +120,7 @@ class Traffic {
   Clock::time_point measure_until_;
   bool is_stopped_ = false;
   std::size_t planned_ = 0;
+  std::size_t planned_max_ = SIZE_MAX;
   std::unordered_map<std::size_t, Message> undelivered_;  // by ID, which is the start of the text
   std::map<std::tuple<std::size_t, ConversationId, OutboxSeq>, Timing> unaccepted_;  // by sender
   std::map<std::tuple<std::size_t, ConversationId, Seq>, Timing> awaited_receipts_;  // by sender

@@ -177,6 +177,7 @@ absl::Status ServerProcess::spawn() {
   std::filesystem::create_directories(folder_, ignored);
   std::filesystem::remove(data_dir_ + "/listen", ignored);
   std::vector<std::string> words{program_, "--data-dir", data_dir_, "--limits", limits_};
+  words.insert(words.begin(), wrapper_.begin(), wrapper_.end());
   if (has_config_file_) {  // The file then sets the address.
     words.insert(words.end(), {"--config", folder_ + "/chasquid.toml"});
     if (!config_.empty()) std::ofstream(words.back()) << config_;
@@ -206,7 +207,7 @@ absl::Status ServerProcess::spawn() {
       ::dup2(fd, STDOUT_FILENO);
       ::dup2(fd, STDERR_FILENO);
     }
-    ::execve(program_.c_str(), arguments.data(), environment.data());
+    ::execve(arguments.front(), arguments.data(), environment.data());
     ::_exit(127);
   }
   return absl::OkStatus();

@@ -49,11 +49,12 @@ class ServerProcess {
   ServerProcess(const ServerProcess&) = delete;
   ServerProcess& operator=(const ServerProcess&) = delete;
 
-  // These three apply to every later start.
+  // These four apply to every later start.
   void use_config_file() { has_config_file_ = true; }  // The caller writes and edits chasquid.toml.
   void add_environment(const std::vector<std::string>& assignments) {
     environment_.insert(environment_.end(), assignments.begin(), assignments.end());
   }
+  void set_wrapper(std::vector<std::string> command) { wrapper_ = std::move(command); }  // It runs the server.
   void set_network_namespace(std::string path) { network_namespace_ = std::move(path); }
 
   // Starts it, on the port that it had before if there was one, and waits until it is ready. The kernel kills it when
@@ -97,6 +98,7 @@ class ServerProcess {
   std::string config_;
   bool has_config_file_;
   std::vector<std::string> environment_;
+  std::vector<std::string> wrapper_;
   std::string network_namespace_;
   std::size_t earlier_log_bytes_ = 0;
   pid_t pid_ = -1;

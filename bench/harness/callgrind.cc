@@ -1,0 +1,80 @@
+#include "bench/harness/callgrind.h"
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <string_view>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/base/status_macros.h"
+
+namespace chasqui::bench::callgrind {
+namespace {
+
+absl::Status control(Servers& servers, const char* order) {
+  for (std::size_t node = 0; node < servers.size(); ++node) {
+    const std::string command = absl::StrCat("vgdb --pid=", servers.at(node).pid(), " ", order);
+    // NOLINTNEXTLINE(cert-env33-c): the command consists of constants and a number.
+    if (std::system((command + " >/dev/null 2>&1").c_str()) != 0)
+      return absl::UnavailableError(absl::StrCat("`", command, "` failed:\n", servers.at(node).log_tail()));
+  }
+  return absl::OkStatus();
+}
+
+bool allocates(std::string_view function) {
+  return function.starts_with("operator new") || function == "malloc" || function == "calloc" ||
+         function == "realloc" || function == "aligned_alloc" || function == "posix_memalign";
+}
+
+Counts read_profile(const std::filesystem::path& path) {
+  Counts counts;
+  bool caller_allocates = false;  // An operator new may call malloc.
+  bool callee_allocates = false;
+  std::ifstream file(path);
+  for (std::string line; std::getline(file, line);) {
+    const char* value = line.c_str() + (line.find_first_of("=:") + 1);
+    if (line.starts_with("fn=")) caller_allocates = allocates(value);
+    if (line.starts_with("cfn=")) callee_allocates = allocates(value);
+    if (line.starts_with("totals:")) counts.instructions += std::strtoull(value, nullptr, 10);
+    if (line.starts_with("calls=") && callee_allocates && !caller_allocates)
+      counts.allocations += std::strtoull(value, nullptr, 10);
+  }
+  return counts;
+}
+
+}  // namespace
+
+std::vector<std::string> wrapper(const std::string& folder) {
+  return {
+      "/usr/bin/env",       "valgrind",         "--tool=callgrind",      "--quiet",
+      "--instr-atstart=no", "--fair-sched=yes", "--compress-strings=no", "--callgrind-out-file=" + folder + "/profile"};
+}
+
+absl::Status instrument(Servers& servers, bool on) {
+  return control(servers, on ? "instrumentation on" : "instrumentation off");
+}
+
+absl::Status reset(Servers& servers) {
+  return control(servers, "zero");
+}
+
+absl::StatusOr<Counts> collect(Servers& servers, const std::string& profile) {
+  CHASQUI_TRY(control(servers, "dump"));
+  Counts total;
+  for (std::size_t node = 0; node < servers.size(); ++node) {
+    const auto path = std::filesystem::path(servers.at(node).data_dir()).parent_path() / "profile.1";
+    const Counts counts = read_profile(path);
+    if (counts.instructions == 0 || counts.allocations == 0)
+      return absl::InternalError(absl::StrCat("Callgrind has counted nothing:\n", servers.at(node).log_tail()));
+    total.instructions += counts.instructions;
+    total.allocations += counts.allocations;
+    if (node > 0 || profile.empty()) continue;
+    std::error_code error;
+    std::filesystem::copy_file(path, profile, std::filesystem::copy_options::overwrite_existing, error);
+    if (error)
+      return absl::InvalidArgumentError(absl::StrCat("cannot write --profile ", profile, ": ", error.message()));
+  }
+  return total;
+}
+
+}  // namespace chasqui::bench::callgrind
