@@ -63,6 +63,12 @@ chasqui_unity(sim_cli)
 chasqui_program(chasqui-sim SOURCES main.cc DEPS sim_cli sim sim_core)
 chasqui_program(chasqui-sim-plain SOURCES main.cc DEPS sim_cli sim core_node core_client core_meta core_restore core_backup)
 chasqui_warm(sim_cli chasqui-sim chasqui-sim-plain)
+if(NOT CHASQUI_POINTS)
+  chasqui_link_first(chasqui-sim sim_points sim proto)
+endif()
+if(NOT CHASQUI_SANITIZE)
+  target_link_libraries(chasqui-sim PRIVATE PkgConfig::JEMALLOC)  # docs/decisions/0015-jemalloc.md
+endif()
 
 # The same seed gives the same hash in every build: one golden file for dev and release.
 if(NOT CHASQUI_TESTS STREQUAL none AND NOT CHASQUI_TESTS STREQUAL threads)
@@ -99,7 +105,7 @@ if(wanted)
     "$<TARGET_FILE:chasqui-sim-plain> hashes ${few} --seconds 20 --points-off")
   add_test(NAME sim.pair_order_memory_and_addresses COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/same_hashes
     "${sim_program} run --seeds 1..8 --keep-going --print-hash --seconds 20"
-    "MALLOC_PERTURB_=165 setarch -R ${sim_program} hashes ${few_backwards} --seconds 20")
+    "MALLOC_CONF=junk:true setarch -R ${sim_program} hashes ${few_backwards} --seconds 20")
   set_tests_properties(sim.pair_points_change_nothing_while_off sim.pair_order_memory_and_addresses
     PROPERTIES LABELS "release;sim" TIMEOUT 120)
   set(libraries ${rooms} sim_points sim sim_spec)

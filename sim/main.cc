@@ -3,11 +3,7 @@
 // Exit codes: 0 every run was ok; 1 one was not; 2 usage; 3 it could not be run.
 #include <google/protobuf/stubs/logging.h>
 
-#include <unistd.h>
-
-#include <chrono>
 #include <cstdio>
-#include <cstdlib>
 #include <fstream>
 #include <optional>
 #include <sstream>
@@ -21,16 +17,20 @@
 #include "sim/cli/rehearse.h"
 #include "sim/cli/seeds.h"
 #include "sim/cli/shrinking.h"
+#include "sim/cli/stopwatch.h"
 #include "sim/explain/why.h"
 #include "sim/film/film.h"
 #include "sim/plan/plan_text.h"
 #include "sim/report/regression.h"
 #include "sim/report/report.h"
 
+// jemalloc reads this before main(). Nodes take turns, each on other pages of memory, so huge pages save TLB misses.
+extern "C" {
+const char* malloc_conf = "thp:always,metadata_thp:auto";
+}
+
 namespace chasqui::sim {
 namespace {
-
-constexpr std::uint32_t nodes_on_small_pages = 100;
 
 // False: told on stderr.
 bool write_page(const std::string& path, const std::string& page) {
@@ -53,17 +53,16 @@ int run_plan(const Options& options, const Plan& plan, const std::string& replay
   history.watch(world_options);
   Film film(plan);
   if (!options.html.empty()) film.watch(world_options);
-  const auto begun = std::chrono::steady_clock::now();
+  const Stopwatch stopwatch;
   const Report report = World(plan, world_options).run();
-  const auto wall = std::chrono::steady_clock::now() - begun;
+  const Elapsed elapsed = stopwatch.elapsed();
   if (!history.close(report)) return 3;
   if (!options.html.empty() && !write_page(options.html, film.page(report, replay))) return 3;
-  const auto wall_ns = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::nanoseconds>(wall).count());
   if (options.print_hash) {
     std::printf("%s\n", report.hash.hex().c_str());
   } else {
     const std::string text =
-        options.json ? report_json(plan, report, wall_ns, replay) : report_text(plan, report, wall_ns, replay);
+        options.json ? report_json(plan, report, elapsed, replay) : report_text(plan, report, elapsed, replay);
     std::fputs(text.c_str(), stdout);
   }
   return report.verdict.outcome == Outcome::Ok ? 0 : 1;
@@ -136,21 +135,11 @@ int run_regressions(const Options& options) {
   return failed == 0 ? 0 : 1;
 }
 
-// Hundreds of nodes take turns, each on other pages of memory. glibc reads its settings only at a program's start, and
-// asks for huge pages only where its heap grows by as much at once. Returns if that cannot be had, or is not wanted.
-void begin_again_with_huge_pages(char** argv) {
-  constexpr const char* name = "GLIBC_TUNABLES";
-  if (std::getenv(name) != nullptr) return;
-  ::setenv(name, "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=268435456:glibc.malloc.mmap_threshold=33554432", 0);
-  ::execv("/proc/self/exe", argv);
-}
-
 int run(int argc, char** argv) {
   google::protobuf::SetLogHandler(nullptr);  // as in chasquid: what a client sends wrong is answered, not printed
   int exit_code = 0;
   const auto options = parse_options(argc, argv, exit_code);
   if (!options) return exit_code;
-  if (options->overrides.nodes > nodes_on_small_pages) begin_again_with_huge_pages(argv);
   if (options->command == Options::Command::Canaries) return run_canaries(*options);
   if (options->command == Options::Command::Marks) return run_marks(*options);
   if (options->command == Options::Command::Answers) return run_answers(*options);

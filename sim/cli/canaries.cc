@@ -1,6 +1,5 @@
 #include "sim/cli/canaries.h"
 
-#include <malloc.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -67,16 +66,12 @@ Report run_with(const Canary& canary, std::uint64_t seed, const PlanOverrides& o
   return World(draw_plan(seed, overrides), options).run();
 }
 
-// Memory that nobody has written differs between the two runs.
+// Uninitialized memory differs between the two runs, because the second one reuses the heap of the first.
 [[noreturn]] void be_child(const Canary& canary, std::uint64_t seed, const PlanOverrides& overrides) {
   limit_cpu(cpu_seconds_max(draw_plan(seed, overrides)));
   const bool twice = std::find(canary.trips.begin(), canary.trips.end(), determinism) != canary.trips.end();
-  if (twice) ::mallopt(M_PERTURB, 0x55);
   const Report report = run_with(canary, seed, overrides);
-  if (twice) {
-    ::mallopt(M_PERTURB, 0xAA);
-    if (run_with(canary, seed, overrides).hash != report.hash) ::_exit(told + determinism);
-  }
+  if (twice && run_with(canary, seed, overrides).hash != report.hash) ::_exit(told + determinism);
   ::_exit(told + (report.verdict.outcome == Outcome::Violated ? report.verdict.violations.front().number : nobody));
 }
 

@@ -10,6 +10,7 @@
 #include <map>
 
 #include "sim/cli/cpu_limit.h"
+#include "sim/cli/stopwatch.h"
 #include "sim/cli/worker.h"
 #include "sim/report/report.h"
 
@@ -24,6 +25,7 @@ struct SeedTold {
   PlanClass plan_class = PlanClass::Calm;
   Time simulated = 0;
   std::uint64_t events = 0;
+  std::uint64_t cpu_ns = 0;
   std::uint64_t accepted = 0;
   std::uint64_t delivered = 0;
   char hash[33] = "";
@@ -37,7 +39,7 @@ struct Child {
 };
 
 [[noreturn]] void run_as_child(const Options& options, std::uint64_t seed, int pipe) {
-  const auto begun = Clock::now();
+  const Stopwatch stopwatch;
   const Plan plan = draw_plan(seed, options.overrides);
   limit_cpu(cpu_seconds_max(plan));
   const Report report = World(plan, options.world_options()).run();
@@ -46,6 +48,7 @@ struct Child {
   told.plan_class = plan.plan_class;
   told.simulated = report.simulated;
   told.events = report.events;
+  told.cpu_ns = stopwatch.elapsed().cpu_ns;
   told.accepted = report.accepted;
   told.delivered = report.delivered;
   std::snprintf(told.hash, sizeof told.hash, "%s", report.hash.hex().c_str());
@@ -54,8 +57,7 @@ struct Child {
   std::snprintf(told.what, sizeof told.what, "%s",
                 violated ? report.verdict.violations.front().what.c_str() : report.verdict.why.c_str());
   if (options.json) {
-    const auto wall = std::chrono::duration_cast<std::chrono::nanoseconds>(Clock::now() - begun).count();
-    const std::string line = report_json(plan, report, static_cast<std::uint64_t>(wall), options.replay_command(seed));
+    const std::string line = report_json(plan, report, stopwatch.elapsed(), options.replay_command(seed));
     (void)!::write(STDOUT_FILENO, line.data(), line.size());
   }
   (void)!::write(pipe, &told, sizeof told);
@@ -101,6 +103,7 @@ int run_seeds(const Options& options) {
   std::map<std::uint64_t, SeedTold> failed;
   std::map<std::string, std::uint64_t> verdicts;
   std::uint64_t done = 0, events = 0, accepted = 0, delivered = 0;
+  std::uint64_t cpu_ns = 0;
   double simulated = 0;
   std::uint64_t next = options.first_seed;
   bool more = true;
@@ -134,6 +137,7 @@ int run_seeds(const Options& options) {
     ++verdicts[told.verdict];
     simulated += static_cast<double>(told.simulated) / 1e9;
     events += told.events;
+    cpu_ns += told.cpu_ns;
     accepted += told.accepted;
     delivered += told.delivered;
     if (options.print_hash) std::printf("%llu %s\n", static_cast<unsigned long long>(seed), told.hash);
@@ -144,6 +148,7 @@ int run_seeds(const Options& options) {
                  options.replay_command(seed).c_str());
   }
   FILE* out = options.json || options.print_hash ? stderr : stdout;
+  std::fputs(cpu_text(cpu_ns, events).c_str(), stderr);  // Scripts read the first and last lines of stdout.
   std::fprintf(out, "%llu of %llu seeds run:", static_cast<unsigned long long>(done),
                static_cast<unsigned long long>(options.last_seed - options.first_seed + 1));
   for (const auto& [verdict, count] : verdicts) {

@@ -66,8 +66,13 @@ std::string history_text(const std::string& path, const HistoryVerdict& history)
   return out + "\n";
 }
 
-std::string report_text(const Plan& plan, const Report& report, std::uint64_t wall_ns, const std::string& replay) {
-  const Rates all = rates(report, wall_ns);
+std::string cpu_text(std::uint64_t cpu_ns, std::uint64_t events) {
+  return absl::StrFormat("cpu        %.2f s, or %.2f us per event\n", to_seconds(cpu_ns),
+                         1e6 * to_seconds(cpu_ns) / static_cast<double>(std::max<std::uint64_t>(events, 1)));
+}
+
+std::string report_text(const Plan& plan, const Report& report, const Elapsed& elapsed, const std::string& replay) {
+  const Rates all = rates(report, elapsed.wall_ns);
   std::string out;
   absl::StrAppendFormat(&out, "seed %d  class %s  nodes %d  shards %d  people %d  devices %d\n", plan.seed,
                         word(plan.plan_class), plan.nodes, plan.shards, plan.contacts.size(), plan.owners.size());
@@ -77,6 +82,7 @@ std::string report_text(const Plan& plan, const Report& report, std::uint64_t wa
                         all.simulated, all.wall, all.ratio < 10 ? 2 : 0, all.ratio, all.events_per_second);
   absl::StrAppendFormat(&out, "events     %d (%d steps of nodes, %d crashes, %d breaks)\n", report.events, report.steps,
                         report.crashes, report.breaks);
+  out += cpu_text(elapsed.cpu_ns, report.events);
   absl::StrAppendFormat(&out, "messages   %d sent, %d accepted, %d delivered\n", report.sent, report.accepted,
                         report.delivered);
   out += "checks    ";
@@ -85,8 +91,8 @@ std::string report_text(const Plan& plan, const Report& report, std::uint64_t wa
   return out;
 }
 
-std::string report_json(const Plan& plan, const Report& report, std::uint64_t wall_ns, const std::string& replay) {
-  const Rates all = rates(report, wall_ns);
+std::string report_json(const Plan& plan, const Report& report, const Elapsed& elapsed, const std::string& replay) {
+  const Rates all = rates(report, elapsed.wall_ns);
   std::string out;
   absl::StrAppendFormat(
       &out,
@@ -94,8 +100,8 @@ std::string report_json(const Plan& plan, const Report& report, std::uint64_t wa
       "\"simulated_ns\":%d,\"wall_ns\":%d,\"ratio\":%.1f,\"events\":%d,\"steps\":%d,\"events_per_second\":%.0f,"
       "\"sent\":%d,\"accepted\":%d,\"delivered\":%d,\"crashes\":%d,\"breaks\":%d,\"violations\":[",
       plan.seed, word(plan.plan_class), plan.nodes, plan.shards, plan.owners.size(), report.verdict.text(),
-      report.hash.hex(), report.simulated, wall_ns, all.ratio, report.events, report.steps, all.events_per_second,
-      report.sent, report.accepted, report.delivered, report.crashes, report.breaks);
+      report.hash.hex(), report.simulated, elapsed.wall_ns, all.ratio, report.events, report.steps,
+      all.events_per_second, report.sent, report.accepted, report.delivered, report.crashes, report.breaks);
   bool first = true;
   for (const Violation& violation : report.verdict.violations) {
     absl::StrAppendFormat(&out, "%s{\"invariant\":%d,\"at_ns\":%d,\"what\":%s}", first ? "" : ",", violation.number,
@@ -108,7 +114,7 @@ std::string report_json(const Plan& plan, const Report& report, std::uint64_t wa
     absl::StrAppend(&out, first ? "" : ",", quoted(answer), ":", times);
     first = false;
   }
-  absl::StrAppend(&out, "},\"replay\":", quoted(replay), "}\n");
+  absl::StrAppend(&out, "},\"cpu_ns\":", elapsed.cpu_ns, ",\"replay\":", quoted(replay), "}\n");
   return out;
 }
 

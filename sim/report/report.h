@@ -10,10 +10,17 @@
 
 namespace chasqui::sim {
 
-// `wall_ns`: how long it took. `replay`: the command that runs it again.
-[[nodiscard]] std::string report_text(const Plan& plan, const Report& report, std::uint64_t wall_ns,
+struct Elapsed {
+  std::uint64_t wall_ns = 0;
+  std::uint64_t cpu_ns = 0;
+};
+
+[[nodiscard]] std::string cpu_text(std::uint64_t cpu_ns, std::uint64_t events);  // one line
+
+// `replay`: the command that runs it again.
+[[nodiscard]] std::string report_text(const Plan& plan, const Report& report, const Elapsed& elapsed,
                                       const std::string& replay);
-[[nodiscard]] std::string report_json(const Plan& plan, const Report& report, std::uint64_t wall_ns,
+[[nodiscard]] std::string report_json(const Plan& plan, const Report& report, const Elapsed& elapsed,
                                       const std::string& replay);
 
 // Of a history that was judged.
