@@ -31,5 +31,5 @@ proto_library(identity_proto identity)
 foreach(name api backup restore node_report identity)
   target_link_libraries(${name}_proto PUBLIC proto)
 endforeach()
-chasqui_cold(api_proto restore_proto node_report_proto identity_proto)
-chasqui_warm(backup_proto)  # as for core_backup
+chasqui_cold(api_proto restore_proto node_report_proto)
+chasqui_warm(backup_proto identity_proto)  # as for core_backup and core_identity

@@ -1,2 +1,2 @@
 chasqui_library(core_identity DEPS core_base identity_proto absl::status absl::strings)
-chasqui_cold(core_identity)
+chasqui_warm(core_identity)  # The simulator checks an identity on each new link.

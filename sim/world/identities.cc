@@ -34,9 +34,10 @@ void Identities::started(const VirtualNode& node) {
   process.agreement.emplace(start);
 }
 
-identity::Identity Identities::shown_by(std::uint32_t number) {
+const identity::Identity& Identities::shown_by(std::uint32_t number) {
+  static const identity::Identity of_older_version = *identity::parse_from_peer("");
   const Process& process = processes_[number];
-  return process.is_current ? process.agreement->identity() : *identity::parse_from_peer("");
+  return process.is_current ? process.agreement->identity() : of_older_version;
 }
 
 std::set<ProcessId> Identities::members_beside(std::uint32_t process) const {
@@ -59,11 +60,12 @@ void Identities::hear(std::uint32_t number, std::uint32_t peer) {
   const auto accepts = [&](const identity::Identity& other) {
     return identity::check_peer(ProcessId(number + 1), process.agreement->identity(), ProcessId(peer + 1), other).ok();
   };
-  const identity::Identity theirs = shown_by(peer);
+  const identity::Identity& theirs = shown_by(peer);
   if (!accepts(theirs)) see(DecisionCompared{number, false, "has refused a member of its cluster as a stranger"});
   process.agreement->hear(ProcessId(peer + 1), processes_[peer].store, theirs);
   process.agreement->check_invariants();
-  if (!process.agreement->identity().id().empty() && accepts(stranger_identity()))
+  static const identity::Identity stranger = stranger_identity();
+  if (!process.agreement->identity().id().empty() && accepts(stranger))
     see(DecisionCompared{number, false, "has accepted a node of another cluster"});
 }
 

@@ -35,7 +35,7 @@ class Identities : public Part {
     std::set<std::uint32_t> links;
   };
 
-  [[nodiscard]] identity::Identity shown_by(std::uint32_t process);
+  [[nodiscard]] const identity::Identity& shown_by(std::uint32_t process);
   [[nodiscard]] std::set<ProcessId> members_beside(std::uint32_t process) const;
   [[nodiscard]] bool can_connect(std::uint32_t process, std::uint32_t peer) const;
   void hear(std::uint32_t process, std::uint32_t peer);
