@@ -1,5 +1,7 @@
 #include "core/base/keys.h"
 
+#include <array>
+
 #include "core/base/check.h"
 
 namespace chasqui::keys {
@@ -13,7 +15,9 @@ static_assert(conversation_bytes == sizeof(ConversationId), "a key holds the who
 template <std::size_t Bytes>
 void put(std::string& key, std::uint64_t value) {
   static_assert(Bytes >= 1 && Bytes <= 8);
-  for (std::size_t i = 0; i < Bytes; ++i) key.push_back(static_cast<char>(value >> (8 * (Bytes - 1 - i)) & 0xff));
+  std::array<char, Bytes> bytes{};
+  for (std::size_t i = 0; i < Bytes; ++i) bytes[i] = static_cast<char>(value >> (8 * (Bytes - 1 - i)) & 0xff);
+  key.append(bytes.data(), Bytes);
 }
 
 std::uint64_t get(std::string_view bytes) {
@@ -25,11 +29,7 @@ std::uint64_t get(std::string_view bytes) {
 
 std::string tagged(ShardId shard, char tag) {
   CHASQUI_ASSERT(shard.value() < 65'536, "a shard's prefix is two bytes");
-  std::string key;
-  key.reserve(40);
-  put<2>(key, shard.value());
-  key.push_back(tag);
-  return key;
+  return {static_cast<char>(shard.value() >> 8), static_cast<char>(shard.value() & 0xff), tag};
 }
 
 std::string of_conversation(ShardId shard, const ConversationId& conversation, char part) {

@@ -45,12 +45,14 @@ std::optional<Notify::Command> Notify::take(Now now, bool at_once) {
   Command command;
   command.number = ++last_command_;
   ++commands_;
+  command.entries.reserve(std::min<std::size_t>(waiting_.size(), command_marks_max));
   while (!waiting_.empty() && static_cast<std::size_t>(command.marks.marks_size()) < command_marks_max) {
     const auto first = waiting_.begin();
     log::IndexMark& mark = *command.marks.add_marks();
     mark.set_user(first->first.first.value());
     mark.set_conversation(first->first.second.str());
     first->second.put(mark);
+    command.entries.push_back(first->first);
     proposed_.emplace(std::pair(first->first, command.number), first->second);
     waiting_.erase(first);
   }
@@ -72,11 +74,7 @@ void Notify::pace(Now now) {
 }
 
 void Notify::give_back(Command command, Now now) {
-  for (const log::IndexMark& mark : command.marks.marks()) {
-    const auto conversation = ConversationId::parse(mark.conversation());
-    CHASQUI_ASSERT(conversation.has_value(), "take() made this command");
-    waiting_[{UserId(mark.user()), *conversation}].merge(Owed::of(mark));
-  }
+  for (const auto& entry : command.entries) waiting_[entry].merge(proposed_.at({entry, command.number}));
   is_back(command);
   last_doubted_ = last_command_;
   wait_for(std::move(command.completes), now);
@@ -99,10 +97,8 @@ void Notify::wait_for(std::vector<BatchName> batches, Now now) {
 void Notify::is_back(const Command& command) {
   CHASQUI_ASSERT(commands_ > 0, "what comes back was under way");
   --commands_;
-  for (const log::IndexMark& mark : command.marks.marks()) {
-    const auto conversation = ConversationId::parse(mark.conversation());
-    CHASQUI_ASSERT(conversation.has_value(), "take() made this command");
-    const auto proposed = proposed_.find({{UserId(mark.user()), *conversation}, command.number});
+  for (const Key& entry : command.entries) {
+    const auto proposed = proposed_.find({entry, command.number});
     CHASQUI_ASSERT(proposed != proposed_.end(), "its marks were under way with it");
     if (CHASQUI_CANARY("mark_under_way_for_ever") && waiting_.contains(proposed->first.first)) continue;
     proposed_.erase(proposed);

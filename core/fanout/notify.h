@@ -42,9 +42,10 @@ class Notify {
   void hurry(Now now);
   [[nodiscard]] bool is_due(Now now) const { return next_deadline() <= now.mono; }
   struct Command {
-    log::Notify marks;
-    std::vector<BatchName> completes;  // all of their marks are in this one and earlier ones
-    std::uint64_t number = 0;          // from 1, in the order in which they were taken
+    log::Notify marks;                                       // The caller may move it away.
+    std::vector<std::pair<UserId, ConversationId>> entries;  // that `marks` is about
+    std::vector<BatchName> completes;                        // all of their marks are in this one and earlier ones
+    std::uint64_t number = 0;                                // from 1, in the order in which they were taken
   };
   // The marks that are due, as one command; nullopt: nothing is due. `at_once`: do not linger (an entry is about to
   // leave anyway).

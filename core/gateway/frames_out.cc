@@ -27,8 +27,9 @@ std::string encode(const client::ServerFrame& frame) {
   out.reserve(bytes + 6);
   put_varint(out, client::ServerMessage::kFramesFieldNumber << 3 | length_delimited);
   put_varint(out, bytes);
-  const bool appended = frame.AppendToString(&out);
-  CHASQUI_ASSERT(appended, "a frame that we made can be serialized");
+  const std::size_t header_bytes = out.size();
+  out.resize(header_bytes + bytes);
+  frame.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(out.data() + header_bytes));
   return out;
 }
 

@@ -592,7 +592,7 @@ void Gateway::receipt(Now now, UserId to, const client::Receipt& receipt, Output
       mark_gap(now, session, receipt.conversation());
       continue;
     }
-    client::ServerFrame frame;
+    client::ServerFrame& frame = receipt_frame_;
     *frame.mutable_receipt() = receipt;
     if (session.reads_private && UserId(receipt.user()) != to) frame.mutable_receipt()->set_read_seq(0);
     note_receipts(session, frame);

@@ -234,6 +234,10 @@ class Gateway {
   Latencies delivered_;
   std::uint64_t pushes_ = 0;  // events so far: each 16th is timed
   PushFrames push_frames_;
+  // The most frequent frames reuse their memory. Each use overwrites all fields.
+  client::ServerFrame acked_frame_;
+  client::ServerFrame counts_frame_;
+  client::ServerFrame receipt_frame_;
   bool draining_ = false;         // the node is to stop; never taken back
   bool leaving_is_told_ = false;  // to those in leaving_
 };

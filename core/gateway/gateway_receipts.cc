@@ -62,7 +62,7 @@ bool Gateway::reads_private(SessionId session) const {
 void Gateway::acked(Now now, SessionId id, std::uint64_t request_id, const client::Acked& acked, Outputs& out) {
   Session* session = find(id);
   if (session == nullptr) return;
-  client::ServerFrame frame;
+  client::ServerFrame& frame = acked_frame_;
   frame.set_request_id(request_id);
   frame.mutable_acked()->set_conversation(acked.conversation());
   frame.mutable_acked()->set_delivered_seq(acked.delivered_seq());
@@ -86,7 +86,7 @@ void Gateway::send_counts(Now now, Session& session, const client::Head& counts,
   // A former member's counts omit the number of messages, so the session still needs those of the index.
   if (counts.messages() != 0)
     session.pushed.note(*conversation, Seq(), {}, beside_events({0, counts.read(), counts_of(counts)}));
-  client::ServerFrame frame;
+  client::ServerFrame& frame = counts_frame_;
   *frame.mutable_head() = counts;
   if (CHASQUI_CANARY("counts_noted_not_sent")) return;
   send(now, session, encode(frame), out);

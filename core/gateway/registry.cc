@@ -131,8 +131,8 @@ bool Registry::online(UserId user, DeviceId device) const {
   return of_user != nullptr && std::ranges::find(*of_user, device, &Registered::device) != of_user->end();
 }
 
-std::vector<NodeId> Registry::nodes_of(UserId user) const {
-  std::vector<NodeId> nodes;
+absl::InlinedVector<NodeId, 4> Registry::nodes_of(UserId user) const {
+  absl::InlinedVector<NodeId, 4> nodes;
   const std::vector<Registered>* of_user = by_user_.find(user);
   if (of_user == nullptr) return nodes;
   for (const Registered& entry : *of_user) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/inlined_vector.h"
 #include "core/base/hash_index.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
@@ -62,7 +63,7 @@ class Registry {
   // The last sessions of users that went since this was asked last.
   [[nodiscard]] std::vector<Registered> take_left() { return std::exchange(left_, {}); }
   // The nodes with sessions of this user, each once.
-  [[nodiscard]] std::vector<NodeId> nodes_of(UserId user) const;
+  [[nodiscard]] absl::InlinedVector<NodeId, 4> nodes_of(UserId user) const;
   [[nodiscard]] std::vector<NodeId> nodes() const;  // all that have sessions
   // The number of the next Tells to that node.
   struct Stamp {

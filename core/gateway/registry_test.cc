@@ -1,5 +1,6 @@
 #include "core/gateway/registry.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 namespace chasqui::gateway {
@@ -24,10 +25,10 @@ TEST_F(RegistryTest, a_user_is_told_once_at_each_node) {
   ASSERT_TRUE(registry.add(session(1, 10, 7, 1), now, replaced));
   ASSERT_TRUE(registry.add(session(1, 11, 7, 2), now, replaced));
   ASSERT_TRUE(registry.add(session(2, 10, 7, 3), now, replaced));
-  EXPECT_EQ(registry.nodes_of(UserId(7)), (std::vector<NodeId>{NodeId(1), NodeId(2)}));
+  EXPECT_THAT(registry.nodes_of(UserId(7)), ::testing::ElementsAre(NodeId(1), NodeId(2)));
   registry.remove(NodeId(1), SessionId(10));
   registry.remove(NodeId(1), SessionId(11));
-  EXPECT_EQ(registry.nodes_of(UserId(7)), std::vector<NodeId>{NodeId(2)});
+  EXPECT_THAT(registry.nodes_of(UserId(7)), ::testing::ElementsAre(NodeId(2)));
   registry.drop_node(NodeId(2));
   EXPECT_FALSE(registry.online(UserId(7)));
   EXPECT_EQ(registry.size(), 0U);
@@ -41,7 +42,7 @@ TEST_F(RegistryTest, of_two_sessions_of_a_device_the_higher_generation_stands_wh
   ASSERT_EQ(replaced.size(), 1U);
   EXPECT_EQ(replaced[0].node, NodeId(1));
   EXPECT_EQ(replaced[0].session, SessionId(10));
-  EXPECT_EQ(registry.nodes_of(UserId(7)), std::vector<NodeId>{NodeId(2)});
+  EXPECT_THAT(registry.nodes_of(UserId(7)), ::testing::ElementsAre(NodeId(2)));
 }
 
 TEST_F(RegistryTest, a_node_with_other_sessions_than_are_known_must_register_again) {

@@ -103,7 +103,9 @@ std::map<CellId, CellWork> Node::Impl::cell_work() const {
 
 std::vector<NodeId> Node::Impl::nodes_of(UserId user) const {
   const Shard* shard = shards_.led(router_.of_user(user).shard);
-  return shard == nullptr ? std::vector<NodeId>() : shard->leading->registry.nodes_of(user);
+  if (shard == nullptr) return {};
+  const auto nodes = shard->leading->registry.nodes_of(user);
+  return {nodes.begin(), nodes.end()};
 }
 
 }  // namespace chasqui

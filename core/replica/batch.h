@@ -58,6 +58,7 @@ class Batch {
     head.set_corrects_time(corrects_time);
     std::string entry = head.SerializeAsString();
     entry.reserve(entry.size() + std::min(bytes_ + 4 * waiting_.size(), limits_.raft_entry_bytes_max));
+    origins.reserve(std::min<std::size_t>(waiting_.size(), limits_.raft_entry_commands_max));
     while (!waiting_.empty() && origins.size() < limits_.raft_entry_commands_max) {
       Waiting& next = waiting_.front();
       if (!origins.empty() && entry.size() + next.bytes.size() + 8 > limits_.raft_entry_bytes_max) break;

@@ -119,7 +119,7 @@ void put_entry(Editor& editor, UserId user, const ConversationId& id, state::Ind
       entry.set_version(old->version());
     } else {
       entry.set_version(view.index().value());
-      shard::move_versions(view, user, Version(entry.version()), {}, {id.str()}, effects);
+      shard::move_version(view, user, Version(entry.version()), {Version(), id}, effects);
     }
     entry.set_hides(view.hidden(user, id) != nullptr ? 1 : 0);
     effects.put(keys::index(view.shard(), user, id), std::move(entry));

@@ -187,6 +187,7 @@ Applied Machine::apply(RaftIndex index, RaftTerm term, bool is_command, std::str
   const Place place{shard_, shards_, index, log_time(), level(), level_max_, &feed_rows_};
   const ShardView view(overlay, place, numbers_);
   OwedMarks owed;
+  applied.consequences.reserve(2 * static_cast<std::size_t>(entry.commands_size()));
   applied.replies.reserve(static_cast<std::size_t>(entry.commands_size()));
   for (const log::Command& command : entry.commands()) {
     Effects effects = effects_of(view, command);

@@ -32,9 +32,7 @@ Effects store_chat_row(const ShardView& view, UserId user, const ConversationId&
 
   state::Index entry = *view.index_entry(user, conversation);
   const Version now(view.index().value());
-  std::map<Version, std::set<std::string>> leaving;
-  if (const Version old(entry.version()); old && old != now) leaving[old].insert(conversation.str());
-  move_versions(view, user, now, leaving, {conversation.str()}, effects);
+  move_version(view, user, now, {Version(entry.version()), conversation}, effects);
   entry.set_hides(entry.hides() + (CHASQUI_CANARY("hides_uncounted") ? 0 : 1));
   entry.set_version(now.value());
   effects.consequences.emplace_back(IndexMoved{user, conversation, index_marks_of(entry), true, now, entry.hides(),

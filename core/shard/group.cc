@@ -65,6 +65,7 @@ std::vector<SeqRange> visible(const Intervals& intervals, Seq head) {
     if (from > to) continue;
     ranges.push_back({from, to});
   }
+  if (ranges.size() < 2) return ranges;
   // A newcomer who is given the history may see again what an earlier interval showed him.
   std::sort(ranges.begin(), ranges.end(), [](const SeqRange& a, const SeqRange& b) { return a.from < b.from; });
   std::vector<SeqRange> apart;

@@ -311,6 +311,7 @@ Effects mark_in_group(const ShardView& view, const ConversationId& conversation,
   if (now == before) return Effects::only(as_it_is);
 
   Effects effects;
+  effects.changes.reserve(2);
   if (member != nullptr) {
     auto all = view.borrow<state::GroupMarks>(keys::group_marks(view.shard(), conversation));
     const bool with_steps = static_cast<std::uint64_t>(group->members_size()) <= bounds::receipt_names_max;

@@ -77,20 +77,17 @@ void Expiry::propose(Shard& shard, Due<Row> due, log::Command command, Now now, 
 }
 
 void Expiry::read_due(Shard& shard, Now now, Outputs& out) {
-  RangeRead payloads;
-  payloads.begin = keys::expiry_begin(shard.id);
-  payloads.end = keys::expiry_end(shard.id);
-  read(shard, &Leading::expiry, std::move(payloads), now, out);
-  RangeRead blobs;
-  blobs.begin = keys::unnamed_blob_begin(shard.id);
-  blobs.end = keys::unnamed_blob_end(shard.id);
-  read(shard, &Leading::unnamed_blobs, std::move(blobs), now, out);
+  read(shard, &Leading::expiry, keys::expiry_begin, keys::expiry_end, now, out);
+  read(shard, &Leading::unnamed_blobs, keys::unnamed_blob_begin, keys::unnamed_blob_end, now, out);
 }
 
 template <class Row>
-void Expiry::read(Shard& shard, Due<Row> due, RangeRead range, Now now, Outputs& out) {
+void Expiry::read(Shard& shard, Due<Row> due, KeyOf begin, KeyOf end, Now now, Outputs& out) {
   fanout::DueRows<Row>& rows = (*shard.leading).*due;
   if (!rows.wants_rows(now, due_time(shard, now))) return;
+  RangeRead range;
+  range.begin = begin(shard.id);
+  range.end = end(shard.id);
   range.rows_max = fanout::DueRows<Row>::rows_max;
   const RaftTerm term = shard.replica.term();
   const bool asked = node_.read(

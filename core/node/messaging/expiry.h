@@ -23,12 +23,13 @@ class Expiry {
   static void check_invariants(const Shard& shard);  // one that is led here
 
  private:
+  using KeyOf = std::string (*)(ShardId);
   template <class Row>
   using Due = fanout::DueRows<Row> Leading::*;
   template <class Row>
   void propose(Shard& shard, Due<Row> due, log::Command command, Now now, Outputs& out);
   template <class Row>
-  void read(Shard& shard, Due<Row> due, RangeRead range, Now now, Outputs& out);
+  void read(Shard& shard, Due<Row> due, KeyOf begin, KeyOf end, Now now, Outputs& out);
 
   // Rows up to this time are due: both the log and the confirmed clock have reached it (R7).
   [[nodiscard]] LogTime due_time(const Shard& shard, Now now) const;

@@ -60,7 +60,7 @@ struct ToldTogether {
 void FeedExchange::propose_due(Shard& shard, Now now, bool at_once, Outputs& out) {
   if (auto notify = shard.leading->notify.take(now, at_once)) {
     log::Command command;
-    *command.mutable_notify() = notify->marks;
+    *command.mutable_notify() = std::move(notify->marks);
     Proposer proposer = [this, &shard, notify = *std::move(notify)](Now then, Fate& fate, Outputs&) {
       if (!shard.led()) return;
       if (std::holds_alternative<Outcome>(fate)) {

@@ -91,6 +91,7 @@ class Receipts {
   LossNotices& losses_;
   PeerOutbox& peers_;
   Service& node_;
+  client::ServerFrame acked_frame_;  // reuses its memory
   PendingAcks pending_acks_;
   std::set<ConversationId> groups_being_read_;  // at most reads_outstanding_max
 };

@@ -74,8 +74,9 @@ void Receipts::propose_due(Shard& shard, Now now, bool at_once, Outputs& out) {
       if (reply == nullptr) return;
       const auto* marked = std::get_if<shard::Marked>(*reply);
       CHASQUI_ASSERT(marked != nullptr, "a Mark is answered with marks or refused");
-      client::ServerFrame frame;
-      frame.mutable_acked()->set_conversation(conversation.str());
+      client::ServerFrame& frame = acked_frame_;
+      frame.mutable_acked()->Clear();
+      *frame.mutable_acked()->mutable_conversation() = conversation.bytes();
       frame.mutable_acked()->set_delivered_seq(marked->delivered.value());
       frame.mutable_acked()->set_read_seq(marked->read.value());
       put_new_counts(conversation, marked->counts, *frame.mutable_acked());

@@ -10,8 +10,8 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <set>
 
+#include "absl/container/inlined_vector.h"
 #include "core/base/check.h"
 #include "core/base/keys.h"
 #include "core/base/owed.h"
@@ -69,12 +69,11 @@ bool store_join_request(const ShardView& view, UserId user, const ConversationId
 void merge_into_index(const ShardView& view, UserId user, const state::Account& account, const ByConversation& told,
                       Effects& effects) {
   const Version now = version_of(view);
-  std::map<Version, std::set<std::string>> leaving;
-  std::set<std::string> joining;
+  absl::InlinedVector<ChangedEntry, 4> changed;
   PushUpdate pushes(view, user, account);
   for (const auto& [conversation, owed] : told) {
     const state::Index* stored = view.index_entry(user, conversation);
-    const state::Index before = stored == nullptr ? state::Index() : *stored;
+    const state::Index& before = stored == nullptr ? state::Index::default_instance() : *stored;
     IndexMarks now_known = index_marks_of(before);
     const bool is_news = !now_known.covers(owed.marks()) || (owed.opened && !before.opened()) ||
                          owed.invited > before.invited() || owed.invitation_ended > before.invitation_ended() ||
@@ -98,9 +97,7 @@ void merge_into_index(const ShardView& view, UserId user, const state::Account& 
     put_index_marks(now_known, after);
     CHASQUI_ASSERT(index_marks_of(after).covers(owed.marks()), "an index entry holds all that is acknowledged");
     after.set_version(now.value());
-    const Version old(before.version());
-    if (old && old != now) leaving[old].insert(conversation.str());
-    joining.insert(conversation.str());
+    changed.push_back({Version(before.version()), conversation});
     // Nobody is told of an entry without a head, but of its gate; with the head, then, of all that it holds.
     const bool is_more = before.head() == 0 || !of_events.covers(now_known);
     const client::Gate gate = gate_of(after, conversation);
@@ -116,7 +113,8 @@ void merge_into_index(const ShardView& view, UserId user, const state::Account& 
     pushes.add(conversation, before, after, is_join_requested);
     effects.put(keys::index(view.shard(), user, conversation), std::move(after));
   }
-  if (!joining.empty()) move_versions(view, user, now, leaving, joining, effects);
+  std::ranges::sort(changed);
+  if (!changed.empty()) move_versions(view, user, now, changed, effects);
   pushes.store(effects);
 }
 
@@ -175,7 +173,8 @@ Effects notify(const ShardView& view, const log::Notify& command) {
                                          marks_max, ": split it"));
   }
   Effects effects;
-  std::map<ConversationId, state::Header> headers;  // both members of one may say something
+  effects.changes.reserve(3 * static_cast<std::size_t>(command.marks_size()));  // an index row and two version rows
+  std::map<ConversationId, state::Header> headers;                              // both members of one may say something
   for (const auto& [user, told] : merged(command)) {
     const state::Account* account = view.account(user);
     add_work(view, user, account, told, effects);

@@ -3,8 +3,6 @@
 //
 // Whether there is such another user is not asked, and not told: ids are never used again.
 #include <algorithm>
-#include <map>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -74,10 +72,7 @@ Effects set_gate(const ShardView& view, const log::SetGate& command) {
   put_row(view, user, other, command.stance(), stored, effects);
   after.set_stance(command.stance());
   after.set_version(now.value());
-  std::map<Version, std::set<std::string>> leaving;
-  const Version old(entry == nullptr ? 0 : entry->version());
-  if (old && old != now) leaving[old].insert(conversation.str());
-  move_versions(view, user, now, leaving, {conversation.str()}, effects);
+  move_version(view, user, now, {Version(entry == nullptr ? 0 : entry->version()), conversation}, effects);
   const client::Gate gate = gate_of(after, conversation);
   effects.consequences.push_back(
       IndexMoved{user, conversation, index_marks_of(after), false, now, after.hides(), gate, false, true});
