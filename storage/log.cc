@@ -174,17 +174,18 @@ void Log::drop(ShardId shard, LogTail& tail, RaftIndex below, std::uint64_t entr
 // shard has moved away.
 absl::Status Log::lower_guard(std::span<const LogAppend> appends) {
   std::map<ShardId, std::pair<RaftTerm, RaftIndex>> ends;
-  for (const LogAppend& a : appends) {
-    if (a.reset && a.snapshot) ends[a.shard] = {a.snapshot->term, a.snapshot->index};
-    if (!a.entries.empty()) {
-      ends[a.shard] = {a.entries.back().term, RaftIndex(a.first_index.value() + a.entries.size() - 1)};
-    }
-  }
   const std::map<ShardId, LogEnd>& promised = guard_.last().shards;
-  std::erase_if(ends, [&](const auto& end) {
-    const auto found = promised.find(end.first);
-    return found == promised.end() || end.second >= std::pair(found->second.last_term, found->second.last_index);
-  });
+  const auto ends_at = [&](ShardId shard, std::pair<RaftTerm, RaftIndex> end) {
+    const auto found = promised.find(shard);
+    ends.erase(shard);
+    if (found != promised.end() && end < std::pair(found->second.last_term, found->second.last_index))
+      ends[shard] = end;
+  };
+  for (const LogAppend& a : appends) {
+    if (a.reset && a.snapshot) ends_at(a.shard, {a.snapshot->term, a.snapshot->index});
+    if (!a.entries.empty())
+      ends_at(a.shard, {a.entries.back().term, RaftIndex(a.first_index.value() + a.entries.size() - 1)});
+  }
   const auto erases = [&](const LogAppend& a) { return a.erase && promised.contains(a.shard); };
   if (ends.empty() && std::ranges::none_of(appends, erases)) return absl::OkStatus();
   LogEnds lowered = guard_.last();

@@ -76,8 +76,8 @@ std::uint32_t put_entry(ShardId shard, RaftIndex index, const LogEntry& entry, s
                         std::string& value) {
   const std::string_view payload = entry.payload ? std::string_view(*entry.payload) : std::string_view();
   CHASQUI_ASSERT(payload.size() <= UINT32_MAX, "a payload's length is four bytes");
-  std::string fields;
-  fields.reserve(17 + payload.size());
+  thread_local std::string fields;  // reuses its memory
+  fields.clear();
   put_number<4>(fields, crc_before);
   put_number<8>(fields, entry.term.value());
   put_number<1>(fields, static_cast<std::uint64_t>(entry.type));

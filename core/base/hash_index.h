@@ -9,7 +9,7 @@
 
 namespace chasqui {
 
-template <class Key, class Value>
+template <class Key, class Value, class Hash = typename absl::flat_hash_map<Key, Value>::hasher>
 class HashIndex {
  public:
   // nullptr: not there. The pointer is good until the next insertion or removal.
@@ -32,7 +32,7 @@ class HashIndex {
   [[nodiscard]] bool empty() const { return map_.empty(); }
 
  private:
-  absl::flat_hash_map<Key, Value> map_;
+  absl::flat_hash_map<Key, Value, Hash> map_;
 };
 
 }  // namespace chasqui

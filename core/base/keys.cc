@@ -1,6 +1,7 @@
 #include "core/base/keys.h"
 
 #include <array>
+#include <cstring>
 
 #include "core/base/check.h"
 
@@ -13,11 +14,16 @@ constexpr std::size_t hash_bytes = 32;
 static_assert(conversation_bytes == sizeof(ConversationId), "a key holds the whole id");
 
 template <std::size_t Bytes>
-void put(std::string& key, std::uint64_t value) {
+std::array<char, Bytes> big_endian(std::uint64_t value) {
   static_assert(Bytes >= 1 && Bytes <= 8);
   std::array<char, Bytes> bytes{};
   for (std::size_t i = 0; i < Bytes; ++i) bytes[i] = static_cast<char>(value >> (8 * (Bytes - 1 - i)) & 0xff);
-  key.append(bytes.data(), Bytes);
+  return bytes;
+}
+
+template <std::size_t Bytes>
+void put(std::string& key, std::uint64_t value) {
+  key.append(big_endian<Bytes>(value).data(), Bytes);
 }
 
 std::uint64_t get(std::string_view bytes) {
@@ -27,23 +33,30 @@ std::uint64_t get(std::string_view bytes) {
   return value;
 }
 
-std::string tagged(ShardId shard, char tag) {
+// Returns the shard's prefix followed by the bytes of `parts`, with at most one allocation.
+template <class... Parts>
+std::string tagged(ShardId shard, const Parts&... parts) {
+  static_assert(((alignof(Parts) == 1) && ...), "a number needs big_endian()");
   CHASQUI_ASSERT(shard.value() < 65'536, "a shard's prefix is two bytes");
-  return {static_cast<char>(shard.value() >> 8), static_cast<char>(shard.value() & 0xff), tag};
+  std::array<char, (prefix_bytes + ... + sizeof(Parts))> key{};
+  char* end = key.data();
+  const auto append = [&end](const auto& part) {
+    std::memcpy(end, &part, sizeof part);
+    end += sizeof part;
+  };
+  append(big_endian<prefix_bytes>(shard.value()));
+  (append(parts), ...);
+  return {key.data(), key.size()};
 }
 
-std::string of_conversation(ShardId shard, const ConversationId& conversation, char part) {
-  std::string key = tagged(shard, 'C');
-  key.append(conversation.bytes());
-  key.push_back(part);
-  return key;
+template <class... Parts>
+std::string of_conversation(ShardId shard, const ConversationId& conversation, char part, const Parts&... rest) {
+  return tagged(shard, 'C', conversation, part, rest...);
 }
 
-std::string of_user(ShardId shard, UserId user, char part) {
-  std::string key = tagged(shard, 'U');
-  put<8>(key, user.value());
-  key.push_back(part);
-  return key;
+template <class... Parts>
+std::string of_user(ShardId shard, UserId user, char part, const Parts&... rest) {
+  return tagged(shard, 'U', big_endian<8>(user.value()), part, rest...);
 }
 
 }  // namespace
@@ -65,9 +78,7 @@ std::string header(ShardId shard, const ConversationId& conversation) {
   return of_conversation(shard, conversation, 'h');
 }
 std::string event(ShardId shard, const ConversationId& conversation, Seq seq) {
-  std::string key = of_conversation(shard, conversation, 'e');
-  put<8>(key, seq.value());
-  return key;
+  return of_conversation(shard, conversation, 'e', big_endian<8>(seq.value()));
 }
 std::string group(ShardId shard, const ConversationId& conversation) {
   return of_conversation(shard, conversation, 'g');
@@ -76,20 +87,13 @@ std::string group_marks(ShardId shard, const ConversationId& conversation) {
   return of_conversation(shard, conversation, 'w');
 }
 std::string former(ShardId shard, const ConversationId& conversation, UserId user) {
-  std::string key = of_conversation(shard, conversation, 'l');
-  put<8>(key, user.value());
-  return key;
+  return of_conversation(shard, conversation, 'l', big_endian<8>(user.value()));
 }
 std::string member_counts(ShardId shard, const ConversationId& conversation, UserId user) {
-  std::string key = of_conversation(shard, conversation, 'n');
-  put<8>(key, user.value());
-  return key;
+  return of_conversation(shard, conversation, 'n', big_endian<8>(user.value()));
 }
 std::string sender(ShardId shard, const ConversationId& conversation, UserId user, DeviceId device) {
-  std::string key = of_conversation(shard, conversation, 'o');
-  put<8>(key, user.value());
-  put<4>(key, device.value());
-  return key;
+  return of_conversation(shard, conversation, 'o', big_endian<8>(user.value()), big_endian<4>(device.value()));
 }
 std::string account(ShardId shard, UserId user) {
   return of_user(shard, user, 'h');
@@ -104,24 +108,16 @@ std::string picture(ShardId shard, UserId user) {
   return of_user(shard, user, 'p');
 }
 std::string device(ShardId shard, UserId user, DeviceId device) {
-  std::string key = of_user(shard, user, 'd');
-  put<4>(key, device.value());
-  return key;
+  return of_user(shard, user, 'd', big_endian<4>(device.value()));
 }
 std::string index(ShardId shard, UserId user, const ConversationId& conversation) {
-  std::string key = of_user(shard, user, 'i');
-  key.append(conversation.bytes());
-  return key;
+  return of_user(shard, user, 'i', conversation);
 }
 std::string version(ShardId shard, UserId user, Version version) {
-  std::string key = of_user(shard, user, 'v');
-  put<8>(key, version.value());
-  return key;
+  return of_user(shard, user, 'v', big_endian<8>(version.value()));
 }
 std::string gate(ShardId shard, UserId user, UserId other) {
-  std::string key = of_user(shard, user, 'b');
-  put<8>(key, other.value());
-  return key;
+  return of_user(shard, user, 'b', big_endian<8>(other.value()));
 }
 std::string handle(ShardId shard, std::string_view handle) {
   std::string key = tagged(shard, 'H');
@@ -129,28 +125,21 @@ std::string handle(ShardId shard, std::string_view handle) {
   return key;
 }
 std::string feed(ShardId shard, RaftIndex index) {
-  std::string key = tagged(shard, 'F');
-  put<8>(key, index.value());
-  return key;
+  return tagged(shard, 'F', big_endian<8>(index.value()));
 }
 std::string hidden(ShardId shard, UserId user, const ConversationId& conversation) {
-  std::string key = of_user(shard, user, 'x');
-  key.append(conversation.bytes());
-  return key;
+  return of_user(shard, user, 'x', conversation);
 }
 std::string expiry(ShardId shard, std::int64_t expires_ms, const ConversationId& conversation, Seq seq) {
   CHASQUI_ASSERT(expires_ms > 0, "keys are ordered by time");
-  std::string key = tagged(shard, 'E');
-  put<8>(key, static_cast<std::uint64_t>(expires_ms));
-  key.append(conversation.bytes());
-  put<8>(key, seq.value());
-  return key;
+  return tagged(shard, 'E', big_endian<8>(static_cast<std::uint64_t>(expires_ms)), conversation,
+                big_endian<8>(seq.value()));
 }
 std::string expiry_begin(ShardId shard) {
   return tagged(shard, 'E');
 }
 std::string expiry_end(ShardId shard) {
-  return tagged(shard, 'E' + 1);
+  return tagged(shard, char{'E' + 1});
 }
 std::string blob(ShardId shard, std::string_view hash, const ConversationId& conversation) {
   CHASQUI_ASSERT(hash.size() == hash_bytes, "a blob is named by its hash");
@@ -163,7 +152,7 @@ std::string blob_begin(ShardId shard) {
   return tagged(shard, 'B');
 }
 std::string blob_end(ShardId shard) {
-  return tagged(shard, 'B' + 1);
+  return tagged(shard, char{'B' + 1});
 }
 std::string unnamed_blob(ShardId shard, std::int64_t expires_ms, std::string_view hash,
                          const ConversationId& conversation) {
@@ -178,14 +167,12 @@ std::string unnamed_blob_begin(ShardId shard) {
   return tagged(shard, 'D');
 }
 std::string unnamed_blob_end(ShardId shard) {
-  return tagged(shard, 'D' + 1);
+  return tagged(shard, char{'D' + 1});
 }
 std::string parked_begin(ShardId shard, std::uint64_t destination) {
   CHASQUI_ASSERT(destination <= 65'536, "a destination is a shard, or the one behind the last");
-  if (destination == 65'536) return tagged(shard, 'P' + 1);
-  std::string key = tagged(shard, 'P');
-  put<2>(key, destination);
-  return key;
+  if (destination == 65'536) return tagged(shard, char{'P' + 1});
+  return tagged(shard, 'P', big_endian<2>(destination));
 }
 std::string parked(ShardId shard, ShardId destination, UserId user, const ConversationId& conversation) {
   std::string key = parked_begin(shard, destination.value());

@@ -3,6 +3,7 @@
 #include <map>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "core/base/check.h"
 #include "core/base/points.h"
 #include "core/fanout/feed.h"
@@ -87,7 +88,7 @@ void Feed::add_group_item(RaftIndex index, const std::string& conversation, cons
   if (users.empty()) return;
   rows_[index] += users.size();
   outstanding_ += users.size();
-  std::map<ShardId, std::vector<UserId>> by_shard;
+  std::map<ShardId, absl::InlinedVector<UserId, 4>> by_shard;
   for (const UserId user : users) by_shard[shard_of(user, shards_)].push_back(user);
   for (const auto& [destination, there] : by_shard) {
     if (is_silent(destination)) {

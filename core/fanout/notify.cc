@@ -45,7 +45,6 @@ std::optional<Notify::Command> Notify::take(Now now, bool at_once) {
   Command command;
   command.number = ++last_command_;
   ++commands_;
-  command.entries.reserve(std::min<std::size_t>(waiting_.size(), command_marks_max));
   while (!waiting_.empty() && static_cast<std::size_t>(command.marks.marks_size()) < command_marks_max) {
     const auto first = waiting_.begin();
     log::IndexMark& mark = *command.marks.add_marks();

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/container/inlined_vector.h"
 #include "core/base/background_tick.h"
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
@@ -42,10 +43,10 @@ class Notify {
   void hurry(Now now);
   [[nodiscard]] bool is_due(Now now) const { return next_deadline() <= now.mono; }
   struct Command {
-    log::Notify marks;                                       // The caller may move it away.
-    std::vector<std::pair<UserId, ConversationId>> entries;  // that `marks` is about
-    std::vector<BatchName> completes;                        // all of their marks are in this one and earlier ones
-    std::uint64_t number = 0;                                // from 1, in the order in which they were taken
+    log::Notify marks;                                                  // The caller may move it away.
+    absl::InlinedVector<std::pair<UserId, ConversationId>, 4> entries;  // that `marks` is about
+    std::vector<BatchName> completes;  // all of their marks are in this one and earlier ones
+    std::uint64_t number = 0;          // from 1, in the order in which they were taken
   };
   // The marks that are due, as one command; nullopt: nothing is due. `at_once`: do not linger (an entry is about to
   // leave anyway).

@@ -120,7 +120,7 @@ void write_feed(RaftIndex index, const OwedMarks& owed, Overlay& overlay, ShardI
 }
 
 // Chained over all entries: two replicas with the same hash have been fed the same entries and made the same rows.
-std::uint64_t rolling_hash(std::uint64_t before, const std::vector<Overlay::Changed>& rows, std::string_view numbers) {
+std::uint64_t rolling_hash(std::uint64_t before, const Overlay::Changes& rows, std::string_view numbers) {
   std::uint64_t hash = before;
   for (const Overlay::Changed& row : rows) {
     hash = wire::hash_pair(hash, xxh3_64(row.key));

@@ -53,16 +53,15 @@ struct Effects {
     return only(Refused{code, std::move(message), next});
   }
 
-  void put(std::string key, RowValue row) { changes.push_back({std::move(key), std::move(row), false}); }
-  void put_new(std::string key, RowValue row) { changes.push_back({std::move(key), std::move(row), true}); }
-  void remove(std::string key) { changes.push_back({std::move(key), std::nullopt, false}); }
+  void put(std::string key, RowValue&& row) { changes.emplace_back(std::move(key), std::move(row), false); }
+  void put_new(std::string key, RowValue&& row) { changes.emplace_back(std::move(key), std::move(row), true); }
+  void remove(std::string key) { changes.emplace_back(std::move(key), std::nullopt, false); }
   // `user`'s index is to be told, or (a stance) the conversation's shard; 0: says nothing of that.
   void owe(UserId user, const ConversationId& conversation, const Owed& what) {
-    state::FeedItem item;
+    state::FeedItem& item = owed.emplace_back();
     item.set_user(user.value());
     item.set_conversation(conversation.str());
     what.put(item);
-    owed.push_back(std::move(item));
   }
   // The indexes of all members of a group, but of who is told apart, are to be told of its event `head`, and how many
   // messages there are up to it.

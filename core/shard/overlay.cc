@@ -118,7 +118,7 @@ std::optional<CachedRow> Overlay::peek(const std::string& key) const {
   return CachedRow{cell.row && !cell.bytes ? to_bytes(*cell.row) : cell.bytes};
 }
 
-void Overlay::put(std::string key, RowValue row, bool is_new) {
+void Overlay::put(std::string key, RowValue&& row, bool is_new) {
   Cell& cell = cell_of(std::move(key));
   if (is_new && cell.stored == Stored::Unknown) cell.stored = Stored::No;
   if (are_rows_checked) check_row(row);
@@ -156,8 +156,8 @@ void Overlay::set_hash(Cell& cell, const std::optional<std::string>& bytes) {
   cell.hash = bytes ? std::optional(xxh3_64(*bytes)) : std::nullopt;
 }
 
-std::vector<Overlay::Changed> Overlay::entry_changes(state::Checksums* sums) {
-  std::vector<Changed> changes;
+Overlay::Changes Overlay::entry_changes(state::Checksums* sums) {
+  Changes changes;
   changes.reserve(in_entry_.size());
   std::ranges::sort(in_entry_, {}, &Cell::key);
   for (Cell* cell : in_entry_) {

@@ -22,7 +22,9 @@
 #include <variant>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "core/base/check.h"
+#include "core/base/digest.h"
 #include "core/base/hash_index.h"
 #include "core/store.h"
 #include "proto/state.pb.h"
@@ -77,7 +79,7 @@ class Overlay {
   [[nodiscard]] std::optional<CachedRow> peek(const std::string& key) const;
 
   // `is_new`: the store certainly has no row under this key, nor ever had under this name.
-  void put(std::string key, RowValue row, bool is_new = false);
+  void put(std::string key, RowValue&& row, bool is_new = false);
   void remove(const std::string& key);
 
   struct Changed {
@@ -85,9 +87,10 @@ class Overlay {
     const std::string* bytes;  // nullptr: removed
     std::uint64_t hash;        // xxh3_64() of `bytes`
   };
+  using Changes = absl::InlinedVector<Changed, 16>;
   // What the entry under way has changed, good until the next change here.
   // Also applies these changes to `sums`, if given; that reads any row which was overwritten without being read.
-  [[nodiscard]] std::vector<Changed> entry_changes(state::Checksums* sums = nullptr);
+  [[nodiscard]] Changes entry_changes(state::Checksums* sums = nullptr);
   void entry_ends();
 
   // Appends what the store lacks; it has it from now on. Then at most `kept_bytes_max` stay here, those used last.
@@ -114,13 +117,15 @@ class Overlay {
     bool is_borrowed = false;           // `row` is hollow
   };
   using Cells = std::list<Cell>;  // used last first
+  struct KeyHash {
+    std::size_t operator()(std::string_view key) const { return xxh3_64(key); }
+  };
 
   template <class Message>
   [[nodiscard]] static Message* row_of(Cell& cell) {
     if (!cell.parsed && cell.bytes) {
-      Message row;
+      auto& row = std::get<Message>(cell.row.emplace(std::in_place_type<Message>));
       CHASQUI_ASSERT(row.ParseFromString(*cell.bytes), "a row of the store is one that this machine wrote");
-      cell.row = std::move(row);
       cell.bytes.reset();
     }
     cell.parsed = true;
@@ -139,12 +144,12 @@ class Overlay {
 
   const Store* store_;
   Cells cells_;
-  HashIndex<std::string_view, Cells::iterator> index_;  // keys are those of the cells
-  std::vector<Cell*> in_entry_;                         // changed by the entry under way; a subset of ahead_
-  std::vector<Cell*> ahead_;                            // changed and not yet given to the store; never evicted
-  std::ptrdiff_t ahead_sorted_ = 0;                     // this many cells at the front of ahead_ are ordered by key
-  std::uint64_t bytes_ = 0;                             // the sum of Cell::size over cells_
-  std::uint64_t changed_bytes_ = 0;                     // the same over ahead_
+  HashIndex<std::string_view, Cells::iterator, KeyHash> index_;  // keys are those of the cells
+  std::vector<Cell*> in_entry_;                                  // changed by the entry under way; a subset of ahead_
+  std::vector<Cell*> ahead_;         // changed and not yet given to the store; never evicted
+  std::ptrdiff_t ahead_sorted_ = 0;  // this many cells at the front of ahead_ are ordered by key
+  std::uint64_t bytes_ = 0;          // the sum of Cell::size over cells_
+  std::uint64_t changed_bytes_ = 0;  // the same over ahead_
   std::size_t rows_borrowed_ = 0;
   bool is_dry_run_ = false;
 };

@@ -45,9 +45,9 @@ void Expiry::applied(Shard& shard) {
 }
 
 void Expiry::propose_due(Shard& shard, Now now, Outputs& out) {
-  if (log::Expire events; shard.leading->expiry.take(*events.mutable_events())) {
+  if (google::protobuf::RepeatedPtrField<log::DueEvent> events; shard.leading->expiry.take(events)) {
     log::Command expire;
-    *expire.mutable_expire() = std::move(events);
+    *expire.mutable_expire()->mutable_events() = std::move(events);
     // Seq 0 stands for a deleted group, and Expire ignores it. The row stays due until the whole group is erased.
     for (const log::DueEvent& due : expire.expire().events()) {
       if (due.seq() != 0) continue;
@@ -57,9 +57,9 @@ void Expiry::propose_due(Shard& shard, Now now, Outputs& out) {
     }
     propose(shard, &Leading::expiry, std::move(expire), now, out);
   }
-  if (log::ForgetBlobs blobs; shard.leading->unnamed_blobs.take(*blobs.mutable_blobs())) {
+  if (google::protobuf::RepeatedPtrField<log::DueBlob> blobs; shard.leading->unnamed_blobs.take(blobs)) {
     log::Command forget;
-    *forget.mutable_forget_blobs() = std::move(blobs);
+    *forget.mutable_forget_blobs()->mutable_blobs() = std::move(blobs);
     propose(shard, &Leading::unnamed_blobs, std::move(forget), now, out);
   }
 }
