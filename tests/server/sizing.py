@@ -90,6 +90,25 @@ def shared_limits(site):
 
 
 @scenario
+def sessions_move(site):
+    """Each command has its own connection, but one thread serves all those of a user."""
+    site.environment["CHASQUID_METRICS_LISTEN"] = f"{site.host}:0"
+    start_with_threads(site, 4)
+
+    def accepted_by_thread():
+        port = int((site.data(1) / "metrics").read_text())
+        with contextlib.closing(http.client.HTTPConnection(site.host, port, 60)) as connection:
+            connection.request("GET", "/metrics")
+            lines = sorted(connection.getresponse().read().decode().splitlines())
+        return [int(line.split()[-1]) for line in lines if line.startswith("chasqui_accepted_seconds_count{")]
+
+    before = accepted_by_thread()
+    for number in range(12):
+        site.send("ana", "team", f"message {number}")
+    assert sorted(now - then for now, then in zip(accepted_by_thread(), before, strict=True)) == [0, 0, 0, 12]
+
+
+@scenario
 def open_files(site):
     """Clients that take every connection they can get do not stop the stores."""
     def connect():
