@@ -65,7 +65,9 @@ Result apply_and_store(shard::Machine& machine, testing::MemStore& store, const 
   if (const auto* refused = std::get_if<shard::Refused>(&applied.replies.front())) {
     require(refused->code != client::OK && !refused->message.empty(), "its refusal has no reason");
     const bool may_be_join_request = refused->code == client::FAILED_PRECONDITION && !command.send().change().empty();
-    require(applied.consequences.empty() || may_be_join_request, "it is refused, but has consequences");
+    const bool may_drop_link = refused->code == client::UNAUTHENTICATED && command.has_renew_device();
+    require(applied.consequences.empty() || may_be_join_request || may_drop_link,
+            "it is refused, but has consequences");
   }
   return {applied.replies.front().index(), applied.consequences.size(), machine.numbers().rolling_hash()};
 }
