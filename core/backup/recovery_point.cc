@@ -161,7 +161,8 @@ const ShardSnapshot* choose_snapshot(const ShardInventory& shard, std::int64_t t
   const ShardSnapshot* last_resort = nullptr;  // after a clock was set back, no snapshot may seem to reach the time
   for (auto snapshot = shard.snapshots.rbegin(); snapshot != shard.snapshots.rend(); ++snapshot) {
     if (snapshot->backup >= below) continue;
-    const bool is_complete = !snapshot->fault && complete_until(shard, *snapshot, now) >= time_ms;
+    const bool reaches_later = later != nullptr && shard.reach(snapshot->watermark.index) >= later->watermark.index;
+    const bool is_complete = !snapshot->fault && (reaches_later || complete_until(shard, *snapshot, now) >= time_ms);
     if (snapshot->log_time_ms > time_ms) {
       if (!had_started(*snapshot, time_ms)) continue;
       if (is_complete) later = &*snapshot;

@@ -46,6 +46,13 @@ TEST(RecoveryPoint, its_restore_passes_over_a_faulty_snapshot) {
   EXPECT_EQ(choose_snapshot(inventory.shards[0], 40'000, UINT64_MAX, now)->backup, 2U);
 }
 
+TEST(RecoveryPoint, a_restore_is_exact_if_undated_entries_lead_to_the_next_snapshot) {
+  ShardInventory shard{{snapshot(1, 10, 10, 5), snapshot(2, 20, 45, 9)}, {extent(6, 9, 0)}, {}};
+  EXPECT_EQ(choose_snapshot(shard, 20'000, UINT64_MAX, now)->backup, 1U);
+  shard.extents = {extent(6, 8, 0)};
+  EXPECT_EQ(choose_snapshot(shard, 20'000, UINT64_MAX, now)->backup, 2U);
+}
+
 TEST(RecoveryPoint, it_never_falls_into_the_gap_of_another_shard) {
   Inventory inventory = inventory_of({{{snapshot(1, 10, 10, 5)}, {extent(6, 9, 95)}, {}},
                                       {{snapshot(1, 10, 10, 5), snapshot(2, 100, 100, 20)}, {extent(6, 7, 50)}, {}}});
