@@ -7,15 +7,12 @@
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
-namespace {
 
-identity::Identity stranger_identity() {
+identity::Identity Identities::stranger_identity() {
   identity::Agreement stranger({ProcessId(1), std::string(identity::id_bytes, 's'), std::nullopt, {}, false});
   stranger.generate_if_due({}, std::string(identity::id_bytes, 'x'));
   return stranger.identity();
 }
-
-}  // namespace
 
 void Identities::started(const VirtualNode& node) {
   const std::uint32_t number = plan_.process_of(node.index);
@@ -35,9 +32,8 @@ void Identities::started(const VirtualNode& node) {
 }
 
 const identity::Identity& Identities::shown_by(std::uint32_t number) {
-  static const identity::Identity of_older_version = *identity::parse_from_peer("");
   const Process& process = processes_[number];
-  return process.is_current ? process.agreement->identity() : of_older_version;
+  return process.is_current ? process.agreement->identity() : of_older_version_;
 }
 
 std::set<ProcessId> Identities::members_beside(std::uint32_t process) const {
@@ -64,8 +60,7 @@ void Identities::hear(std::uint32_t number, std::uint32_t peer) {
   if (!accepts(theirs)) see(DecisionCompared{number, false, "has refused a member of its cluster as a stranger"});
   process.agreement->hear(ProcessId(peer + 1), processes_[peer].store, theirs);
   process.agreement->check_invariants();
-  static const identity::Identity stranger = stranger_identity();
-  if (!process.agreement->identity().id().empty() && accepts(stranger))
+  if (!process.agreement->identity().id().empty() && accepts(stranger_))
     see(DecisionCompared{number, false, "has accepted a node of another cluster"});
 }
 
@@ -126,7 +121,7 @@ void Identities::intrude(backup::Settings settings, backup::RoundRequest request
   testing::MemoryDestination& destination = world_.archives.destination();
   if (destination.list(backup::catalog_folder).empty()) return;
   settings.expected_history.clear();
-  request.identity = stranger_identity();
+  request.identity = stranger_;
   request.is_newcomer = false;
   backup::Archiver stranger(std::move(settings));
   stranger.request_round(time, std::move(request));

@@ -35,6 +35,7 @@ class Identities : public Part {
     std::set<std::uint32_t> links;
   };
 
+  [[nodiscard]] static identity::Identity stranger_identity();
   [[nodiscard]] const identity::Identity& shown_by(std::uint32_t process);
   [[nodiscard]] std::set<ProcessId> members_beside(std::uint32_t process) const;
   [[nodiscard]] bool can_connect(std::uint32_t process, std::uint32_t peer) const;
@@ -43,6 +44,8 @@ class Identities : public Part {
   void spread(std::uint32_t process);
 
   std::map<std::uint32_t, Process> processes_;
+  const identity::Identity stranger_ = stranger_identity();
+  const identity::Identity of_older_version_ = identity::parse_from_peer("").value_or(identity::Identity());
   std::uint64_t generated_ = 0;
 };
 
