@@ -55,6 +55,19 @@ MapKey key_of(const state::ClusterMap& map, const std::vector<Member>& configure
   return key;
 }
 
+// Returns null for a map that is neither trusted nor whole.
+SharedMap find_or_make(const state::ClusterMap& map, const std::vector<Member>& configured, ShardCount shards,
+                       MapCache* cache, bool is_trusted) {
+  const MapKey key = key_of(map, configured, shards);
+  SharedMap snapshot = cache != nullptr ? cache->find(key) : nullptr;
+  const bool whole = snapshot ? snapshot->is_whole : is_whole(map, shards);
+  if (!whole && !is_trusted) return nullptr;
+  if (snapshot) return snapshot;
+  snapshot = std::make_shared<const MapSnapshot>(
+      MapSnapshot{key, map.SerializeAsString(), Placement(map, configured, shards), whole, map});
+  return cache != nullptr ? cache->add(std::move(snapshot)) : snapshot;
+}
+
 }  // namespace
 
 SharedMap MapCache::find(const MapKey& key) {
@@ -71,11 +84,7 @@ SharedMap MapCache::add(SharedMap snapshot) {
 
 SharedMap snapshot_of(const state::ClusterMap& map, const std::vector<Member>& configured, ShardCount shards,
                       MapCache* cache) {
-  const MapKey key = key_of(map, configured, shards);
-  if (SharedMap found = cache != nullptr ? cache->find(key) : nullptr) return found;
-  SharedMap snapshot = std::make_shared<const MapSnapshot>(
-      MapSnapshot{key, map.SerializeAsString(), Placement(map, configured, shards), is_whole(map, shards), map});
-  return cache != nullptr ? cache->add(std::move(snapshot)) : snapshot;
+  return find_or_make(map, configured, shards, cache, true);
 }
 
 SharedMap apply_delta(const MapSnapshot& current, const state::ClusterMap& delta, bool is_complete, MapCache* cache) {
@@ -88,7 +97,7 @@ SharedMap apply_delta(const MapSnapshot& current, const state::ClusterMap& delta
   }
   state::ClusterMap map = base;
   wire::merge(delta, map);
-  return is_whole(map, shards) ? snapshot_of(map, current.placement.described(), shards, cache) : nullptr;
+  return find_or_make(map, current.placement.described(), shards, cache, false);
 }
 
 }  // namespace chasqui::meta
