@@ -72,7 +72,6 @@ Plan growth_to(std::uint32_t nodes, std::uint64_t seed) {
   plan.knobs.joiners = nodes - 1;
   plan.knobs.sign_up_s = growing_s + 15;
   plan.limits.gone_after_ms = 60'000;
-  plan.limits.moves_node_max = 16;  // The first nodes must give away most of their replicas.
   const auto joins_at = [nodes](std::uint32_t node) { return second + Time{growing_s} * second * node / nodes; };
   for (std::uint32_t node = 1; node < nodes; ++node)
     plan.items.push_back({.at = joins_at(node), .kind = ItemKind::Join, .subject = node});
