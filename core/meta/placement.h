@@ -80,9 +80,8 @@ class Placement {
   [[nodiscard]] bool is_mapped() const { return !tables_->held.empty(); }  // the map names the processes
   [[nodiscard]] bool is_member(NodeId node) const;
   [[nodiscard]] bool drains(NodeId node) const { return tables_->draining.contains(node); }
-  [[nodiscard]] const std::vector<Member>& described() const {
-    return tables_->described;
-  }  // members(), with what they are
+  // members(), with their domains, zones and regions.
+  [[nodiscard]] const std::vector<Member>& described() const { return tables_->described; }
   [[nodiscard]] const std::vector<NodeId>& members() const { return tables_->members; }  // sorted
   [[nodiscard]] std::size_t domains() const { return tables_->domains; }                 // how many
   // Whether the members for which `counts` says so are meant to hold more than half of a region's replicas.

@@ -129,7 +129,8 @@ void ProcessNodes::follow_map() {
   update_may_repair();
   const ShardCount shards = stores_[0]->format().shards;
   const std::vector<Member> alone{{plan_.nodes.front(), plan_.process.value()}};
-  placement_.set({map_, plan_.members.empty() ? alone : plan_.members, shards});
+  placement_.set(
+      meta::snapshot_of(map_, plan_.members.empty() ? alone : plan_.members, shards, maps_.get())->placement);
   plan_.neighbours = neighbours_of(plan_.process, *placement_.get());
   if (!map_.processes().empty()) {
     plan_.others = others_of(plan_.process, map_, config_);

@@ -10,7 +10,6 @@
 #include "core/base/text.h"
 #include "net/clock.h"
 #include "runtime/backup/binding.h"
-#include "runtime/base/locked_map_cache.h"
 #include "runtime/base/logging.h"
 #include "runtime/base/status_macros.h"
 #include "storage/durable_file.h"
@@ -73,12 +72,11 @@ void ProcessNodes::make_reactors() {
   config.limits.connection_address_refill_ms *= sharers;
 
   ReactorOwner& owner = *this;
-  const auto maps = std::make_shared<LockedMapCache>();
   std::vector<Reactor*> all;
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
     reactors_.push_back(std::make_unique<Reactor>(config,
                                                   NodeSeat{place, plan_.nodes[place], plan_.members, memory_->map(),
-                                                           is_first_start_, descriptors_, plan_.region_names, maps},
+                                                           is_first_start_, descriptors_, plan_.region_names, maps_},
                                                   *stores_[place], files_, tls_, owner, failed_));
     all.push_back(reactors_.back().get());
   }

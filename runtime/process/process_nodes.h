@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "runtime/base/locked_map_cache.h"
 #include "runtime/base/shared_placement.h"
 #include "runtime/cluster/cell_load.h"
 #include "runtime/cluster/peer_exchange.h"
@@ -171,6 +172,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   std::unique_ptr<OwnIdentity> identity_;
   std::optional<peer::Welcome> member_;  // none: its configuration says who it is
   state::ClusterMap map_;                // as kept; first one's thread
+  std::shared_ptr<LockedMapCache> maps_ = std::make_shared<LockedMapCache>();
   SharedPlacement placement_;
   std::vector<std::uint64_t> maps_asked_;  // by place: the version that this node wants kept; first one's thread
   std::vector<std::unique_ptr<storage::NodeStore>> stores_;
