@@ -49,25 +49,22 @@ target_compile_definitions(bench_sim PRIVATE
 # Tiny runs keep the benchmarks working. They verify deliveries, but not speed.
 chasqui_wanted(wanted release)
 if(wanted AND NOT CHASQUI_SANITIZE)
+  # NAME is that of a benchmark, with an optional suffix after an underscore.
   function(smoke_test name)
-    add_test(NAME bench.${name} COMMAND ${CMAKE_BINARY_DIR}/bin/bench_${name} ${ARGN})
-    set_tests_properties(bench.${name} PROPERTIES LABELS release TIMEOUT 120)
-    chasqui_needs(bench_${name} FOR bench.${name})
+    string(REGEX REPLACE "_.*" "" benchmark ${name})
+    add_test(NAME bench.${name} COMMAND ${CMAKE_BINARY_DIR}/bin/bench_${benchmark} ${ARGN})
+    set_tests_properties(bench.${name} PROPERTIES LABELS release TIMEOUT 180)
+    chasqui_needs(bench_${benchmark} FOR bench.${name})
   endfunction()
   set(tiny --shards 4 --devices 40 --conversations 200 --rate 50 --warm-up 0 --seconds 1)
   smoke_test(realistic ${tiny} --ignore-pace)
-  add_test(NAME bench.realistic_search COMMAND ${CMAKE_BINARY_DIR}/bin/bench_realistic ${tiny} --ignore-pace
-    --against $<TARGET_FILE:chasquid> --runs 1 --find-rate --max-rate 75 --max-p99 400 --step-seconds 1)
-  set_tests_properties(bench.realistic_search PROPERTIES LABELS release TIMEOUT 180)
-  chasqui_needs(bench_realistic FOR bench.realistic_search)
+  smoke_test(realistic_search ${tiny} --ignore-pace --against $<TARGET_FILE:chasquid> --runs 1 --find-rate --max-rate 75
+    --max-p99 400 --step-seconds 1)
   smoke_test(soak --shards 4 --devices 40 --conversations 200 --rate 50 --ramp 0 --minutes 0.1 --gib 0.004
     --max-growth 1000)
   smoke_test(cold ${tiny} --warm-conversations 2 --warm-rate 50 --rounds 1)
   smoke_test(compare $<TARGET_FILE:chasquid> --pairs 2 --window 1 --turn 8 --seconds 1 --runs 1)
-  add_test(NAME bench.compare_threads COMMAND ${CMAKE_BINARY_DIR}/bin/bench_compare --threads 1 2 --rate 200 --pairs 4 --turn 8
-    --seconds 1 --runs 1)
-  set_tests_properties(bench.compare_threads PROPERTIES LABELS release TIMEOUT 120)
-  chasqui_needs(bench_compare FOR bench.compare_threads)
+  smoke_test(compare_threads --threads 1 2 --rate 200 --pairs 4 --turn 8 --seconds 1 --runs 1)
   smoke_test(readers --members 5 --messages 1 --spread 100)
   smoke_test(isolation --strangers 20 --pairs 2 --turns 1 --turn 1000)
   smoke_test(sessions --sessions 1000 --shards 6)

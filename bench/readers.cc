@@ -35,6 +35,7 @@ class Conversation {
       : settings_(settings), devices_(devices), id_(devices[0].draw_group()) {
     devices.set_listener([this](std::size_t device, const client::Happening& happening) {
       if (device != 0 && std::holds_alternative<client::Received>(happening)) --undelivered_;
+      if (device == 0) count_readers(happening);
     });
   }
 
@@ -58,12 +59,22 @@ class Conversation {
       devices_[member].mark_read(id_, head_);
     }
     devices_.io().run_for(pause);
-    return absl::OkStatus();
+    return devices_.wait([this] { return devices_.size() - 1 - readers_; }, "read receipts are missing");
   }
 
  private:
+  // The sender gets each member's receipt in a small group, and only their number in a large one.
+  void count_readers(const client::Happening& happening) {
+    if (const auto* marks = std::get_if<client::MarksMoved>(&happening)) {
+      if (marks->read == head_ && marks->user != devices_.user(0)) ++readers_;
+    } else if (const auto* counted = std::get_if<client::ReceiptsCounted>(&happening)) {
+      if (counted->counts.seq() == head_.value()) readers_ = counted->counts.read();
+    }
+  }
+
   absl::Status await_deliveries() {
     head_ = head_.next();
+    readers_ = 0;
     undelivered_ = devices_.size() - 1;
     return devices_.wait([this] { return undelivered_; }, "deliveries are missing");
   }
@@ -73,6 +84,7 @@ class Conversation {
   ConversationId id_;
   Seq head_;
   std::size_t undelivered_ = 0;
+  std::size_t readers_ = 0;  // of the last message
 };
 
 absl::Status run(const Settings& settings) {

@@ -19,7 +19,7 @@ struct Counts {
 // Returns the command that runs a server under Callgrind. `folder` is the parent of its data directory.
 [[nodiscard]] std::vector<std::string> wrapper(const std::string& folder);
 
-// These need Servers::Options::uses_callgrind. After instrument(), the servers are about 50 times slower. They also
+// These need Servers::Options::uses_callgrind. After instrument(), the servers are much slower. They also
 // translate all their code again, so warm them up before reset().
 [[nodiscard]] absl::Status instrument(Servers& servers, bool on);
 [[nodiscard]] absl::Status reset(Servers& servers);

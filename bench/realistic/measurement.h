@@ -16,7 +16,8 @@ struct Load : Setup {
   std::size_t seconds = 30;  // one keep-alive interval
   std::size_t lag_ms_max = 20;
   std::string profile;  // where count_work() saves its profile
-                        // Only the search for the highest rate uses the following members.
+
+  // Only the search for the highest rate uses the following members.
   std::size_t p99_ms_max = 50;
   std::size_t step_s = 10;
   std::size_t messages_per_s_max = 100'000;
