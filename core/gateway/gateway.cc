@@ -156,7 +156,8 @@ void Gateway::frame(Now now, const SessionFrame& input, std::vector<Request>& re
     CHASQUI_MARK("late_frame");
     return;
   }
-  absl::StatusOr<client::ClientMessage> message = wire::parse_client_message(input.bytes);
+  absl::StatusOr<client::ClientMessage> message =
+      wire::parse_client_message(input.bytes, {}, std::move(spare_message_));
   if (!message.ok()) {
     bad_frame(input.session, std_view(message.status().message()), out);
     return;
@@ -171,6 +172,7 @@ void Gateway::frame(Now now, const SessionFrame& input, std::vector<Request>& re
     if (session == nullptr) return;  // an earlier frame ended it
     one_frame(now, *session, frame, requests, out);
   }
+  spare_message_ = *std::move(message);
 }
 
 void Gateway::one_frame(Now now, Session& session, client::ClientFrame& frame, std::vector<Request>& requests,

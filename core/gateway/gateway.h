@@ -238,6 +238,7 @@ class Gateway {
   client::ServerFrame acked_frame_;
   client::ServerFrame counts_frame_;
   client::ServerFrame receipt_frame_;
+  client::ClientMessage spare_message_;
   bool draining_ = false;         // the node is to stop; never taken back
   bool leaving_is_told_ = false;  // to those in leaving_
 };

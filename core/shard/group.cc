@@ -57,8 +57,8 @@ bool is_banned(const state::Group& group, UserId user) {
   return std::binary_search(group.banned().begin(), group.banned().end(), user.value());
 }
 
-std::vector<SeqRange> visible(const Intervals& intervals, Seq head) {
-  std::vector<SeqRange> ranges;
+VisibleRanges visible(const Intervals& intervals, Seq head) {
+  VisibleRanges ranges;
   for (const state::Interval& interval : intervals) {
     const Seq from(interval.from());
     const Seq to = std::min(Seq(last_of(interval)), head);
@@ -68,7 +68,7 @@ std::vector<SeqRange> visible(const Intervals& intervals, Seq head) {
   if (ranges.size() < 2) return ranges;
   // A newcomer who is given the history may see again what an earlier interval showed him.
   std::sort(ranges.begin(), ranges.end(), [](const SeqRange& a, const SeqRange& b) { return a.from < b.from; });
-  std::vector<SeqRange> apart;
+  VisibleRanges apart;
   for (const SeqRange& range : ranges) {
     if (!apart.empty() && range.from.value() <= apart.back().to.value() + 1) {
       apart.back().to = std::max(apart.back().to, range.to);

@@ -13,6 +13,7 @@
 #include <span>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
 #include "google/protobuf/repeated_ptr_field.h"
@@ -28,6 +29,7 @@ struct SeqRange {  // both inclusive
   Seq to;
   friend bool operator==(const SeqRange&, const SeqRange&) = default;
 };
+using VisibleRanges = absl::InlinedVector<SeqRange, 1>;
 
 // nullptr: is no member (now).
 [[nodiscard]] const state::Member* find_member(const state::Group& group, UserId user);
@@ -37,7 +39,7 @@ struct SeqRange {  // both inclusive
 [[nodiscard]] bool is_banned(const state::Group& group, UserId user);
 
 // What somebody with these intervals sees of a log that goes to `head`: ascending, apart from each other.
-[[nodiscard]] std::vector<SeqRange> visible(const Intervals& intervals, Seq head);
+[[nodiscard]] VisibleRanges visible(const Intervals& intervals, Seq head);
 [[nodiscard]] bool sees(const Intervals& intervals, Seq seq);
 
 // Whether that member is to be told of the event at `seq`, as long as he is a member.

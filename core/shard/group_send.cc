@@ -291,7 +291,7 @@ Effects mark_in_group(const ShardView& view, const ConversationId& conversation,
   if (epoch > view.history_epoch()) return unknown_epoch(view, epoch);
   const state::Header* header = view.header(conversation);
   CHASQUI_ASSERT(header != nullptr, "a group begins with an event");
-  const std::vector<SeqRange> seen =
+  const VisibleRanges seen =
       visible(member != nullptr ? member->intervals() : former->intervals(), Seq(header->head()));
   const std::uint64_t last = seen.empty() ? 0 : seen.back().to.value();
   const state::GroupMarks* rows = view.group_marks(conversation);

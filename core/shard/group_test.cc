@@ -177,7 +177,7 @@ Intervals any_intervals() {
 RC_GTEST_PROP(IntervalLaw, what_is_visible_is_what_is_seen_and_its_ranges_lie_apart, ()) {
   const Intervals intervals = any_intervals();
   const Seq head(*rc::gen::inRange<std::uint64_t>(0, 40));
-  const std::vector<SeqRange> ranges = visible(intervals, head);
+  const VisibleRanges ranges = visible(intervals, head);
   std::set<std::uint64_t> in_ranges;
   for (std::size_t i = 0; i < ranges.size(); ++i) {
     RC_ASSERT(ranges[i].from <= ranges[i].to);

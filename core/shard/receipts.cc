@@ -12,7 +12,7 @@ namespace chasqui::shard {
 namespace {
 
 Seq last_seen(const Intervals& intervals, std::uint64_t mark) {
-  const std::vector<SeqRange> ranges = visible(intervals, Seq(mark));
+  const VisibleRanges ranges = visible(intervals, Seq(mark));
   return ranges.empty() ? Seq() : ranges.back().to;
 }
 

@@ -54,7 +54,7 @@ std::optional<std::uint64_t> count_frames(std::string_view bytes) {
 }
 
 template <class Message>
-absl::StatusOr<Message> parse_message(std::string_view bytes, const MessageBounds& bounds) {
+absl::StatusOr<Message> parse_message(std::string_view bytes, const MessageBounds& bounds, Message message = {}) {
   if (bytes.size() > std::min<std::uint64_t>(bounds.bytes_max, std::numeric_limits<int>::max())) {
     return absl::InvalidArgumentError(absl::StrCat("the message has ", bytes.size(), " bytes, but the limit is ",
                                                    bounds.bytes_max, ": send smaller messages"));
@@ -65,7 +65,6 @@ absl::StatusOr<Message> parse_message(std::string_view bytes, const MessageBound
                                                    bounds.frames_max, ": send fewer frames per message"));
   }
   if (frames && *frames == 0) return absl::InvalidArgumentError("the message has no frames: send at least one");
-  Message message;
   if (!frames || !parse(bytes, message)) {
     return absl::InvalidArgumentError(absl::StrCat("the message of ", bytes.size(), " bytes is not a valid ",
                                                    Message::descriptor()->full_name(), " with at most ",
@@ -91,8 +90,9 @@ void append_frame(const Frame& frame, std::string& out) {
 
 }  // namespace
 
-absl::StatusOr<client::ClientMessage> parse_client_message(std::string_view bytes, const MessageBounds& bounds) {
-  return parse_message<client::ClientMessage>(bytes, bounds);
+absl::StatusOr<client::ClientMessage> parse_client_message(std::string_view bytes, const MessageBounds& bounds,
+                                                           client::ClientMessage spare) {
+  return parse_message(bytes, bounds, std::move(spare));
 }
 
 absl::StatusOr<client::ServerMessage> parse_server_message(std::string_view bytes, const MessageBounds& bounds) {

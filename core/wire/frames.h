@@ -41,7 +41,9 @@ struct MessageBounds {
 
 // A message of at least one frame. InvalidArgument: too large, too many frames or none, nested too deep, text that is
 // not UTF-8, or no protobuf at all. Frames of an unknown kind are legal (body_case() is BODY_NOT_SET).
-absl::StatusOr<client::ClientMessage> parse_client_message(std::string_view bytes, const MessageBounds& bounds = {});
+// The result reuses the memory of `spare`.
+absl::StatusOr<client::ClientMessage> parse_client_message(std::string_view bytes, const MessageBounds& bounds = {},
+                                                           client::ClientMessage spare = {});
 absl::StatusOr<client::ServerMessage> parse_server_message(std::string_view bytes, const MessageBounds& bounds = {});
 
 // Appends one frame to the bytes of a message: `out` is a whole message before and after (an empty one to begin with).

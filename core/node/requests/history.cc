@@ -17,9 +17,8 @@ constexpr std::uint64_t usual_limit = 50;
 constexpr Seq last_seq{~std::uint64_t{0}};
 
 // Which of the seqs that may be seen a page is to hold: at most `limit`, ascending, apart from each other.
-std::vector<shard::SeqRange> wanted(const std::vector<shard::SeqRange>& seen, const client::History& asked_for,
-                                    std::uint64_t limit) {
-  std::vector<shard::SeqRange> all;
+shard::VisibleRanges wanted(const shard::VisibleRanges& seen, const client::History& asked_for, std::uint64_t limit) {
+  shard::VisibleRanges all;
   const Seq bound(asked_for.after_seq());
   for (shard::SeqRange range : seen) {
     if (asked_for.newest()) {
@@ -30,7 +29,7 @@ std::vector<shard::SeqRange> wanted(const std::vector<shard::SeqRange>& seen, co
     if (range.from <= range.to) all.push_back(range);
   }
   if (asked_for.newest()) std::reverse(all.begin(), all.end());
-  std::vector<shard::SeqRange> page;
+  shard::VisibleRanges page;
   for (shard::SeqRange range : all) {
     if (limit == 0) break;
     const std::uint64_t count = std::min(limit, range.to.value() - range.from.value() + 1);
@@ -46,8 +45,7 @@ std::vector<shard::SeqRange> wanted(const std::vector<shard::SeqRange>& seen, co
 }
 
 // What lies in [from, to] and is not seen.
-void put_hidden(const std::vector<shard::SeqRange>& seen, std::uint64_t from, std::uint64_t to,
-                client::HistoryPage& page) {
+void put_hidden(const shard::VisibleRanges& seen, std::uint64_t from, std::uint64_t to, client::HistoryPage& page) {
   const auto hide = [&page](std::uint64_t first, std::uint64_t last) {
     if (first > last) return;
     client::SeqRange& range = *page.add_hidden();
@@ -95,12 +93,12 @@ void put_restore_points(const state::Header& header, HistoryEpoch epoch, client:
 }
 
 void group_events(Service& node, Now now, const Shard& shard, const RequestPtr& request, const state::Header& header,
-                  const std::vector<shard::SeqRange>& seen, bool is_member, Outputs& out) {
+                  const shard::VisibleRanges& seen, bool is_member, Outputs& out) {
   const client::History& asked_for = request->frame.history();
   const auto conversation = ConversationId::parse(asked_for.conversation());
   const std::uint64_t limit =
       std::min<std::uint64_t>(asked_for.limit() == 0 ? usual_limit : asked_for.limit(), node.limits().page_events_max);
-  const std::vector<shard::SeqRange> ranges = wanted(seen, asked_for, limit);
+  const shard::VisibleRanges ranges = wanted(seen, asked_for, limit);
   std::vector<RangeRead> reads;
   for (const shard::SeqRange& range : ranges) {
     RangeRead events;
@@ -178,7 +176,7 @@ void group_history(Service& node, Now now, Shard& shard, const RequestPtr& reque
       return node.refuse(then, request->asker, client::PERMISSION_DENIED, not_a_member, outputs);
     }
     const shard::Intervals& intervals = member != nullptr ? member->intervals() : former->intervals();
-    const std::vector<shard::SeqRange> seen = shard::visible(intervals, Seq(header->head()));
+    const shard::VisibleRanges seen = shard::visible(intervals, Seq(header->head()));
     group_events(node, then, shard, request, *header, seen, member != nullptr, outputs);
   };
   node.read_fresh(now, shard, request->asker, std::move(rows), answer, out);
