@@ -18,6 +18,8 @@ namespace {
 // proportion, and then applies all versions at once, so a burst of changes takes a constant share of a node's CPU.
 constexpr std::size_t unpaused_processes_max = 100;
 constexpr std::int64_t pause_ms_per_process = 2;
+// A version can wait for a pause at every hop, and a new or moved replica waits for that version.
+constexpr Duration pause_max = seconds(2);
 
 }  // namespace
 
@@ -56,8 +58,9 @@ void NodeStores::told(Now now, NodeId from, const peer::ClusterMapTold& told, Ou
   // A rescue that had not heard of a cell must not make this node forget it, and erase its replicas.
   if (!merged || merged->placement.cells().all().size() < newest().placement.cells().all().size()) return;
   keep(std::move(merged), out);
-  if (placement_.domains() > unpaused_processes_max)
-    paused_until_ = now.mono + milliseconds(pause_ms_per_process * static_cast<std::int64_t>(placement_.domains()));
+  if (placement_.domains() <= unpaused_processes_max) return;
+  const Duration pause = milliseconds(pause_ms_per_process * static_cast<std::int64_t>(placement_.domains()));
+  paused_until_ = now.mono + std::min(pause, pause_max);
 }
 
 void NodeStores::tell(NodeId node, std::uint64_t version) {
