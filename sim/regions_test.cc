@@ -11,6 +11,8 @@ namespace {
 std::string verdict_of(const Plan& plan) {
   const Report report = World(plan, {}).run();
   EXPECT_GT(report.accepted, plan.people);
+  EXPECT_EQ(report.members, plan.nodes);
+  EXPECT_EQ(report.cells, 1 + std::ranges::count(plan.items, ItemKind::AddCell, &Item::kind));
   const auto& violations = report.verdict.violations;
   return violations.empty() ? report.verdict.text()
                             : "I" + std::to_string(violations[0].number) + ": " + violations[0].what;

@@ -69,6 +69,8 @@ Report World::run() {
   report.steps = world.nodes.steps();
   report.crashes = world.nodes.killed();
   report.breaks = world.connections.breaks() + world.peers.breaks();
+  report.members = world.operators.members();
+  report.cells = world.operators.cells().all().size();
   report.marks = world.rare_branches.reached();
   return report;
 }

@@ -22,6 +22,7 @@ class Operators : public Part {
 
   [[nodiscard]] const state::ClusterMap& map() const { return map_; }
   [[nodiscard]] const wire::Cells& cells() const { return placement_.cells(); }  // of the newest map
+  [[nodiscard]] std::size_t members() const { return placement_.members().size(); }
   // What is still under way, or left undone; empty: nothing.
   [[nodiscard]] std::string unsettled() const;
 
