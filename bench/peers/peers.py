@@ -23,7 +23,7 @@ from programs import Failure, Figures
 from pyharness import REPOSITORY
 
 PEERS: dict[str, type[Peer]] = {"ejabberd": EjabberdOnPostgres, "mosquitto": Mosquitto, "floor": Floor}
-DEFAULT_ROUNDS = {"realistic": 1, "throughput": 3, "group": 3}
+PARTS = ("realistic", "throughput", "group")
 GROUP_LOAD_PERCENT = 30
 
 
@@ -41,10 +41,10 @@ def path(text: str) -> pathlib.Path:
 
 def parse_settings() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--parts", nargs="+", choices=DEFAULT_ROUNDS, default=list(DEFAULT_ROUNDS), help="the loads to run (all)")
+    parser.add_argument("--parts", nargs="+", choices=PARTS, default=list(PARTS), help="the loads to run (all)")
     parser.add_argument("--peers", nargs="+", choices=PEERS, default=list(PEERS), help="the products to compare with (all)")
     parser.add_argument("--other-server", type=path, metavar="CHASQUID", help="a second Chasqui server to measure")
-    parser.add_argument("--rounds", type=number(1), help="runs of each product in each part (1 of realistic, 3 of the others)")
+    parser.add_argument("--rounds", type=number(1), default=3, help="runs of each product in each part (3)")
     parser.add_argument("--json", action="store_true", help="print one JSON object instead of the tables")
     parser.add_argument("--chart", type=path, metavar="FILE", help="draw the results of the realistic load into this SVG file")
     parser.add_argument("--replay", type=path, metavar="FILE", help="show the saved output of --json instead of measuring")
@@ -112,7 +112,7 @@ def alternate(part: str, products: Sequence[Product], rounds: int, measure: Call
 
 def measure_part(part: str, products: Sequence[Product], settings: argparse.Namespace) -> Figures:
     started = time.monotonic()
-    rounds = settings.rounds or DEFAULT_ROUNDS[part]
+    rounds = settings.rounds
     if part == "realistic":
         load = (f"{settings.devices:,} devices send {settings.rate:,} messages/s, {GROUP_PERCENT} % of them to groups, "
                 "with typing notices, delivery receipts, read markers and keep-alives")
