@@ -1,4 +1,4 @@
-// The table of the requests that a shard's leader serves (adding_a_request.md). The columns are:
+// The table of the requests that a shard's leader serves (add_a_feature.md). The columns are:
 // - the case of ClientFrame.body;
 // - the handler, in core/node/requests/;
 // - whether the request changes stored data, which also selects its default rate limit;
