@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 #include <cerrno>
+#include <cstdio>
 #include <cstdlib>
 
 #include "absl/strings/numbers.h"
@@ -11,6 +12,24 @@
 
 namespace chasqui::sim {
 namespace {
+
+// Released versions accept these combinations, so they are not errors.
+void warn_of_ignored_options(const PlanOverrides& given) {
+  const bool grows = given.scenario == Scenario::Growth;
+  if (!grows && given.scenario != Scenario::IsolatedRegions) return;
+  const auto warn_if = [grows](bool is_given, const char* what) {
+    if (is_given) std::fprintf(stderr, "warning: %s ignores %s\n", grows ? "--growth" : "--isolated-regions", what);
+  };
+  warn_if(given.shards.has_value(), "--shards");
+  warn_if(given.devices.has_value(), "--devices");
+  warn_if(given.seconds.has_value(), "--seconds");
+  warn_if(given.plan_class.has_value(), "--class");
+  warn_if(given.unconnected, "--unconnected");
+  warn_if(given.changing, "--changing and --cells");
+  warn_if(!grows && given.nodes, "--nodes");
+  warn_if(grows && given.nodes_most, "the upper bound of --nodes");
+  warn_if(grows && given.nodes.value_or(9) < 9, "--nodes below 9");
+}
 
 constexpr const char* lies_help =
 #define CHASQUI_SIM_LIE(name, word, meaning) "\n  " word ": " meaning
@@ -113,7 +132,8 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
         "Run the scenario in which each of three regions is cut off in turn");
     sub->add_flag_callback(
         "--growth", [&options] { options.overrides.scenario = Scenario::Growth; },
-        "Run the scenario in which one node grows to --nodes (default: 1000) in three regions");
+        "Run the scenario in which one node grows to --nodes (at least 9; default: 1000) in three regions, without "
+        "faults");
     sub->add_option("--shards", shards,
                     "Number of shards (default: random from 1 to 16, or one per node in a large cluster)")
         ->check(CLI::Range(1, 65'536));
@@ -276,6 +296,7 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
   if (plan_class == "swarm") options.overrides.plan_class = PlanClass::Swarm;
   if (plan_class == "hostile") options.overrides.plan_class = PlanClass::Hostile;
   if (plan_class == "beyond") options.overrides.plan_class = PlanClass::Beyond;
+  warn_of_ignored_options(options.overrides);
   for (const CLI::App* sub : {run, plan}) {
     if (sub->count("--fault") > 0) options.fault = fault;
     if (options.config.empty() || !*sub) continue;
