@@ -50,7 +50,11 @@ struct Settings {
   }
 };
 
-using Round = std::array<double, 2>;  // the microseconds of CPU per message, before and after
+struct Round {
+  double before_us = 0;  // the CPU per message
+  double after_us = 0;
+  double seconds = 0;  // of both turns
+};
 
 // Sends messages between pairs of devices. The first half of the devices belongs to one build, the rest to the other.
 class Turns {
@@ -138,10 +142,12 @@ absl::StatusOr<std::vector<Round>> measure_run(const Settings& settings, std::si
   std::vector<Round> rounds;
   do {
     const std::array start_us{builds[0].cpu_us(), builds[1].cpu_us()};
+    const auto start = std::chrono::steady_clock::now();
     CHASQUI_TRY(turns.run(0));
     CHASQUI_TRY(turns.run(1));
     rounds.push_back({static_cast<double>(builds[0].cpu_us() - start_us[0]) / messages,
-                      static_cast<double>(builds[1].cpu_us() - start_us[1]) / messages});
+                      static_cast<double>(builds[1].cpu_us() - start_us[1]) / messages,
+                      std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count()});
   } while (std::chrono::steady_clock::now() < end);
   return rounds;
 }
@@ -149,7 +155,8 @@ absl::StatusOr<std::vector<Round>> measure_run(const Settings& settings, std::si
 struct Summary {
   double before_us = 0;  // the mean CPU per message
   double after_us = 0;
-  double median = 0;  // of the ratios of after to before
+  double round_s = 0;  // the mean duration
+  double median = 0;   // of the ratios of after to before
   std::array<double, 2> quartiles{};
   std::array<double, 2> interval{};  // the median's 95 % confidence interval, if rounds are independent
 };
@@ -158,7 +165,8 @@ Summary summarize(const std::vector<Round>& rounds) {
   const auto count = static_cast<double>(rounds.size());
   Summary summary;
   std::vector<double> ratios;
-  for (const auto& [before, after] : rounds) {
+  for (const auto& [before, after, seconds] : rounds) {
+    summary.round_s += seconds / count;
     summary.before_us += before / count;
     summary.after_us += after / count;
     ratios.push_back(after / before);
@@ -173,6 +181,9 @@ Summary summarize(const std::vector<Round>& rounds) {
 
 void print(const Settings& settings, const std::vector<Round>& rounds) {
   const Summary all = summarize(rounds);
+  const double reached_per_s = 2 * static_cast<double>(settings.messages_per_turn()) / all.round_s;
+  if (rounds.size() < 6)
+    std::fprintf(stderr, "warning: the 95 %% interval needs six rounds: raise --seconds or --runs\n");
   if (settings.json) {
     const boost::json::object object{{"bench", "compare"},
                                      {"machine", machine()},
@@ -184,6 +195,7 @@ void print(const Settings& settings, const std::vector<Round>& rounds) {
                                      {"devices", settings.devices()},
                                      {"threads", {settings.threads.front(), settings.threads.back()}},
                                      {"offered_per_s", settings.rate},
+                                     {"reached_per_s", reached_per_s},
                                      {"window", settings.window},
                                      {"text_bytes", settings.text_bytes},
                                      {"runs", settings.runs},
@@ -199,7 +211,8 @@ void print(const Settings& settings, const std::vector<Round>& rounds) {
   std::printf("machine         %s, load average %s\n", machine().c_str(), load_average().c_str());
   std::printf("load            nodes %zu, devices %zu, window %zu, %zu bytes per message, %zu rounds\n", settings.nodes,
               settings.devices(), settings.window, settings.text_bytes, rounds.size());
-  if (settings.rate > 0) std::printf("offered rate    %zu messages/s, instead of the window\n", settings.rate);
+  if (settings.rate > 0)
+    std::printf("offered rate    %zu messages/s, instead of the window; %.0f reached\n", settings.rate, reached_per_s);
   std::printf("threads         %zu before, %zu after\n", settings.threads.front(), settings.threads.back());
   std::printf("before          %.1f us of CPU per message (%s)\n", all.before_us, settings.programs[0].c_str());
   std::printf("after           %.1f us of CPU per message (%s)\n", all.after_us, settings.programs[1].c_str());
@@ -232,11 +245,12 @@ int bench_compare(int argc, char** argv) {
   app.add_option("before", settings.programs[0], "The baseline chasquid")->check(CLI::ExistingFile);
   app.add_option("after", settings.programs[1], "The chasquid to compare with it")->check(CLI::ExistingFile);
   app.add_option("--nodes", settings.nodes, "Server processes per build")->check(CLI::Range(1, 9));
-  app.add_option("--threads", settings.threads, "Threads per process: one number, or two for before and after")
+  app.add_option("--threads", settings.threads,
+                 "Threads per process: one number, or two for before and after. Name the programs first")
       ->expected(1, 2)
       ->check(CLI::Range(1, 64));
   app.add_option("--rate", settings.rate, "Offer this many messages per second instead of keeping a window full")
-      ->check(CLI::Range(1, 100'000));
+      ->check(CLI::Range(0, 100'000));
   app.add_option("--pairs", settings.pairs, "Pairs of devices per build")->check(CLI::Range(1, 100'000));
   app.add_option("--window", settings.window, "Messages in flight per device")->check(CLI::Range(1, 1000));
   app.add_option("--bytes", settings.text_bytes, "Size of a message's text")->check(CLI::Range(1, 65'536));

@@ -6,15 +6,22 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "runtime/base/status_macros.h"
 
 namespace chasqui::bench::callgrind {
 namespace {
 
+std::filesystem::path folder_of(const ServerProcess& server) {
+  return std::filesystem::path(server.data_dir()).parent_path();
+}
+
 absl::Status control(Servers& servers, const char* order) {
   for (std::size_t node = 0; node < servers.size(); ++node) {
-    const std::string command = absl::StrCat("vgdb --pid=", servers.at(node).pid(), " ", order);
-    // NOLINTNEXTLINE(cert-env33-c): the command consists of constants and a number.
+    const std::string folder = absl::StrReplaceAll(folder_of(servers.at(node)).string(), {{"'", R"('\'')"}});
+    const std::string command =
+        absl::StrCat("vgdb --vgdb-prefix='", folder, "/vgdb' --pid=", servers.at(node).pid(), " ", order);
+    // NOLINTNEXTLINE(cert-env33-c): the command consists of constants, a number and a quoted path.
     if (std::system((command + " >/dev/null 2>&1").c_str()) != 0)
       return absl::UnavailableError(absl::StrCat("`", command, "` failed:\n", servers.at(node).log_tail()));
   }
@@ -45,9 +52,15 @@ Counts read_profile(const std::filesystem::path& path) {
 }  // namespace
 
 std::vector<std::string> wrapper(const std::string& folder) {
-  return {
-      "/usr/bin/env",       "valgrind",         "--tool=callgrind",      "--quiet",
-      "--instr-atstart=no", "--fair-sched=yes", "--compress-strings=no", "--callgrind-out-file=" + folder + "/profile"};
+  return {"/usr/bin/env",
+          "valgrind",
+          "--tool=callgrind",
+          "--quiet",
+          "--instr-atstart=no",
+          "--fair-sched=yes",
+          "--compress-strings=no",
+          "--vgdb-prefix=" + folder + "/vgdb",
+          "--callgrind-out-file=" + folder + "/profile"};
 }
 
 absl::Status instrument(Servers& servers, bool on) {
@@ -62,7 +75,7 @@ absl::StatusOr<Counts> collect(Servers& servers, const std::string& profile) {
   CHASQUI_TRY(control(servers, "dump"));
   Counts total;
   for (std::size_t node = 0; node < servers.size(); ++node) {
-    const auto path = std::filesystem::path(servers.at(node).data_dir()).parent_path() / "profile.1";
+    const auto path = folder_of(servers.at(node)) / "profile.1";
     const Counts counts = read_profile(path);
     if (counts.instructions == 0 || counts.allocations == 0)
       return absl::InternalError(absl::StrCat("Callgrind has counted nothing:\n", servers.at(node).log_tail()));

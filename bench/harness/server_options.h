@@ -2,6 +2,8 @@
 #pragma once
 
 #include <CLI/App.hpp>
+#include <fstream>
+#include <string>
 
 #include "bench/harness/servers.h"
 
@@ -22,7 +24,10 @@ inline void add_count_options(CLI::App& app, Servers::Options& options, std::str
   CLI::Option* count =
       app.add_flag("--count", options.uses_callgrind, "Count instructions and allocations with Callgrind");
   app.add_option("--profile", profile, "Save the profile of --count in this file, for callgrind_annotate")
-      ->needs(count);
+      ->needs(count)
+      ->check([](const std::string& path) {
+        return std::ofstream(path, std::ios::app) ? std::string() : "cannot write " + path;
+      });
 }
 
 }  // namespace chasqui::bench
