@@ -64,8 +64,7 @@ absl::Status DiskSpace::look() {
   const std::uint64_t total = std::uint64_t{info.f_blocks} * info.f_frsize / options_.sharers;
   available_bytes_ = std::uint64_t{info.f_bavail} * info.f_frsize / options_.sharers;
   looked_at_ = std::chrono::steady_clock::now();
-  disk_bytes_ = total;
-  if (options_.disk_bytes_max != 0 && options_.disk_bytes_max < total) disk_bytes_ = options_.disk_bytes_max;
+  disk_bytes_ = options_.disk_bytes_max == 0 ? total : std::min(total, options_.disk_bytes_max);
   return absl::OkStatus();
 }
 

@@ -6,6 +6,7 @@
 // Thread-safe. observe() is one system call: cheap enough for every batch.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -67,7 +68,7 @@ class DiskSpace {
   const std::string directory_;
   const std::string ballast_path_;
   const Options options_;
-  std::uint64_t disk_bytes_ = 0;
+  std::atomic<std::uint64_t> disk_bytes_ = 0;  // read without the mutex
   mutable std::mutex mutex_;
   DiskThresholds thresholds_;
   std::uint64_t room_needed_bytes_ = 0;
