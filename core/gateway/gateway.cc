@@ -172,7 +172,9 @@ void Gateway::frame(Now now, const SessionFrame& input, std::vector<Request>& re
     if (session == nullptr) return;  // an earlier frame ended it
     one_frame(now, *session, frame, requests, out);
   }
-  spare_message_ = *std::move(message);
+  // A cleared frame keeps the capacity of its unknown fields, so large messages could accumulate memory here.
+  constexpr std::size_t reused_bytes_max = 512;
+  if (input.bytes.size() <= reused_bytes_max) spare_message_ = *std::move(message);
 }
 
 void Gateway::one_frame(Now now, Session& session, client::ClientFrame& frame, std::vector<Request>& requests,
