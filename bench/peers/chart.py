@@ -5,7 +5,7 @@ The chart has its own background, so it is legible on any page, and it follows t
 
 from xml.sax.saxutils import escape
 
-from programs import Figures
+from subprocesses import Figures
 from table import format_number
 
 # The figure, heading, unit and divisor of each panel.

@@ -11,7 +11,7 @@ import pathlib
 from collections.abc import Iterator
 
 import postgres
-from programs import Failure, Figures, output_of, serving
+from subprocesses import Failure, Figures, output_of, serving
 from pyharness.addresses import free_port
 
 SCHEMA = pathlib.Path("/usr/share/ejabberd/sql/pg.sql")

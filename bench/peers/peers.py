@@ -19,7 +19,7 @@ from collections.abc import Callable, Sequence
 import chart
 import table
 from products import GROUP_PERCENT, Chasqui, EjabberdOnPostgres, Floor, Mosquitto, Peer, Product, package_version
-from programs import Failure, Figures
+from subprocesses import Failure, Figures
 from pyharness import REPOSITORY
 
 PEERS: dict[str, type[Peer]] = {"ejabberd": EjabberdOnPostgres, "mosquitto": Mosquitto, "floor": Floor}

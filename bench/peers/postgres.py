@@ -10,7 +10,7 @@ import subprocess
 from collections.abc import Iterator
 from typing import Any
 
-from programs import output_of, serving
+from subprocesses import output_of, serving
 from pyharness.addresses import free_port
 from pyharness.waiting import wait_for
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 import ejabberd
 import postgres
 import usage
-from programs import Failure, Figures, find_program, output_of, serving
+from subprocesses import Failure, Figures, find_program, output_of, serving
 from pyharness.addresses import free_port
 from pyharness.processes import running
 

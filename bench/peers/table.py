@@ -2,7 +2,7 @@
 
 import math
 
-from programs import Figures
+from subprocesses import Figures
 
 COLUMNS = {
     "cpu_us_per_message": "CPU per message (µs)",
