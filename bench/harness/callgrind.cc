@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
+#include "bench/harness/child.h"
 #include "runtime/base/status_macros.h"
 
 namespace chasqui::bench::callgrind {
@@ -18,12 +18,12 @@ std::filesystem::path folder_of(const ServerProcess& server) {
 
 absl::Status control(Servers& servers, const char* order) {
   for (std::size_t node = 0; node < servers.size(); ++node) {
-    const std::string folder = absl::StrReplaceAll(folder_of(servers.at(node)).string(), {{"'", R"('\'')"}});
-    const std::string command =
-        absl::StrCat("vgdb --vgdb-prefix='", folder, "/vgdb' --pid=", servers.at(node).pid(), " ", order);
-    // NOLINTNEXTLINE(cert-env33-c): the command consists of constants, a number and a quoted path.
-    if (std::system((command + " >/dev/null 2>&1").c_str()) != 0)
-      return absl::UnavailableError(absl::StrCat("`", command, "` failed:\n", servers.at(node).log_tail()));
+    const ServerProcess& server = servers.at(node);
+    Child vgdb;
+    CHASQUI_TRY(vgdb.start({"/usr/bin/env", "vgdb", "--vgdb-prefix=" + (folder_of(server) / "vgdb").string(),
+                            absl::StrCat("--pid=", server.pid()), order}));
+    if (const absl::Status status = vgdb.has_finished(true).status(); !status.ok())
+      return absl::UnavailableError(absl::StrCat(status.message(), "\n", server.log_tail()));
   }
   return absl::OkStatus();
 }

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "bench/harness/child.h"
 #include "bench/harness/servers.h"
-#include "bench/soak/child.h"
 
 namespace chasqui::bench::soak {
 

@@ -1,5 +1,5 @@
 // Starts a command with posix_spawn(), because fork() would stall the load generator while it copies the page tables.
-#include "bench/soak/child.h"
+#include "bench/harness/child.h"
 
 #include <spawn.h>
 #include <sys/wait.h>
@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
-namespace chasqui::bench::soak {
+namespace chasqui::bench {
 
 Child::~Child() {
   if (pid_ < 0) return;
@@ -48,4 +48,4 @@ absl::StatusOr<bool> Child::has_finished(bool waits) {
   return absl::InternalError(absl::StrCat("`", command_, "` failed: see its output above"));
 }
 
-}  // namespace chasqui::bench::soak
+}  // namespace chasqui::bench

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 
-namespace chasqui::bench::soak {
+namespace chasqui::bench {
 
 class Child {
  public:
@@ -28,4 +28,4 @@ class Child {
   std::string command_;
 };
 
-}  // namespace chasqui::bench::soak
+}  // namespace chasqui::bench
