@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/digest.h"
 #include "sim/canaries/canaries.h"
+#include "sim/plan/region_scenarios.h"
 
 namespace chasqui::sim {
 namespace {
@@ -28,7 +29,8 @@ void warn_of_ignored_options(const PlanOverrides& given) {
   warn_if(given.changing, "--changing and --cells");
   warn_if(!grows && given.nodes, "--nodes");
   warn_if(grows && given.nodes_most, "the upper bound of --nodes");
-  warn_if(grows && given.nodes.value_or(9) < 9, "--nodes below 9");
+  warn_if(grows && given.nodes && *given.nodes < growth_nodes_min,
+          absl::StrCat("--nodes below ", growth_nodes_min).c_str());
 }
 
 constexpr const char* lies_help =

@@ -338,7 +338,8 @@ void draw_audits(Plan& plan) {
 
 Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   if (overrides.scenario == Scenario::IsolatedRegions) return isolated_regions(seed);
-  if (overrides.scenario == Scenario::Growth) return growth_to(std::max(9U, overrides.nodes.value_or(1'000)), seed);
+  if (overrides.scenario == Scenario::Growth)
+    return growth_to(std::max(growth_nodes_min, overrides.nodes.value_or(1'000)), seed);
   Dice dice(seed, Concern::Plan, 1);
   Plan plan;
   plan.seed = seed;

@@ -11,8 +11,10 @@ namespace chasqui::sim {
 // I67 limits the time of each local message.
 [[nodiscard]] Plan isolated_regions(std::uint64_t seed);
 
-// A single node grows to `nodes`, which is 9 or more, and gets a cell for every 16 of them. People sign up and chat
-// throughout.
+inline constexpr std::uint32_t growth_nodes_min = 9;
+
+// A single node grows to `nodes`, at least growth_nodes_min, and gets a cell for every 16 of them. People sign up and
+// chat throughout.
 [[nodiscard]] Plan growth_to(std::uint32_t nodes, std::uint64_t seed);
 
 }  // namespace chasqui::sim
