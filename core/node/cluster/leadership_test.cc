@@ -3,6 +3,7 @@
 
 #include "core/node.h"
 #include "core/testing/town.h"
+#include "core/wire/frames.h"
 #include "proto/peer.pb.h"
 
 namespace chasqui {
@@ -18,6 +19,26 @@ TEST(ClusterOfThree, each_node_comes_to_lead_its_third) {
   Nodes world(3);
   world.run_for(seconds(20));
   for (std::size_t i = 1; i <= 3; ++i) EXPECT_EQ(world.shards_led(i), 2U) << "node " << i;
+}
+
+TEST(ClusterOfThree, only_a_valid_hello_chooses_the_node_that_leads_its_user) {
+  Town t;
+  t.world.run_for(seconds(20));
+  const std::size_t leader = t.world.leader_of(t.of_beto);
+  const Node& other = t.world.node(t.other_than(leader));
+  const auto message_of = [](const client::ClientFrame& frame) {
+    std::string message;
+    wire::append_client_frame(frame, message);
+    return message;
+  };
+  client::ClientFrame hello = testing::hello_of(t.beto, Version(), 1);
+  const std::string valid = message_of(hello);
+  EXPECT_EQ(other.best_node_for(valid), NodeId(leader));
+
+  hello.mutable_hello()->clear_user();
+  for (const std::string& invalid :
+       {std::string(), valid.substr(0, valid.size() - 1), message_of(hello), message_of(send(1, t.both))})
+    EXPECT_EQ(other.best_node_for(invalid), NodeId());
 }
 
 TEST(ClusterOfThree, a_leader_that_some_node_cannot_reach_gives_way_to_one_that_all_reach) {
