@@ -76,17 +76,25 @@ class Client(threading.local):
     """Has one connection for each thread that uses it."""
 
     def __init__(self, port: int, user: User) -> None:
+        self._port = port
         self._http = Http(port, user)
+        self._used_s = time.monotonic()
+
+    def _act_as(self, user: User) -> None:
+        if time.monotonic() - self._used_s > 5:  # The server closes an idle connection after http_header_ms.
+            self._http = Http(self._port, user)
+        self._used_s = time.monotonic()
+        self._http.act_as(user)
 
     def subscribe(self, device: Device, origin: str) -> None:
-        self._http.act_as(device.user)
+        self._act_as(device.user)
         self._http.request("POST", "/v1/messages", {"to": device.sender.handle, "text": TEXT})  # This accepts the sender.
         self._http.request("GET", "/v1/me/push")
         endpoint = f"{origin}/{'dead' if device.is_dead else 'live'}/{device.user.handle}"
         self._http.request("PUT", "/v1/me/push", {"endpoint": endpoint, "keys": KEYS})
 
     def send(self, device: Device, scheduled_s: float) -> Sent:
-        self._http.act_as(device.sender)
+        self._act_as(device.sender)
         accepted = self._http.request("POST", "/v1/messages", {"to": device.user.handle, "text": TEXT})
         return Sent(device, scheduled_s, json.loads(accepted)["time_ms"] / 1000)
 
