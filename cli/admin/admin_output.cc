@@ -155,12 +155,21 @@ void print_account_devices(const json::object& account) {
   table.flush();
 }
 
+void warn_of_open_application(const json::object& object) {
+  if (!object.contains("is_confined") || flag_at(object, "is_confined")) return;
+  print_notice(
+      "Warning: this application is open, so its guests can look up and contact every user and bot. To prevent that, "
+      "run: chasqui admin bot confine BOT");
+}
+
 void print_account(const json::object& account, Table& table) {
   add_field(table, "Username:", string_at(account, "handle"));
   add_field(table, "Name:", string_at(account, "name"));
   add_field(table, "ID:", string_at(account, "id"));
   add_field(table, "Role:", role_cell(account));
   if (account.contains("application")) add_field(table, "Application:", user_cell(account, "application"));
+  if (account.contains("is_confined"))
+    add_field(table, "Guests:", flag_at(account, "is_confined") ? "confined" : "open");
   add_field(table, "Status:", status_cell(account));
   if (!flag_at(account, "is_bot")) add_field(table, "Login:", login_cell(account));
   if (flag_at(account, "has_admin_token")) add_field(table, "Admin token:", "yes");
@@ -186,6 +195,7 @@ void print_account(const json::object& account, Table& table) {
   }
   table.flush();
   print_account_devices(account);
+  warn_of_open_application(account);
 }
 
 // Each field is one line, so that reported text cannot imitate another field or report.
@@ -285,6 +295,7 @@ void print_admin_view(AdminView view, const json::object& object, Table& table) 
       return print_expiring_link("This link can create " + quantity(number_at(object, "max_uses"), "account"),
                                  object_or_empty(object, "link"));
     case AdminView::Token:
+      warn_of_open_application(object);
       return print_secret(absl::StrCat(object.contains("url") ? "Webhook " : "Token ", number_at(object, "id"),
                                        " has been created. Keep it secret; it is shown only once:"),
                           string_at(object, object.contains("url") ? "url" : "token"));

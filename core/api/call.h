@@ -167,6 +167,7 @@ class Call {
   ApiCall input;
   StoredAccount caller;  // the ID is 0 for an anonymous caller and for the operator
   state::Device token;
+  UserId confined_to;           // the caller's application, if that is confined
   bool is_counted = false;      // against the sender's address
   bool is_stranger = false;     // see ApiAnswer::is_to_stranger
   Recovery recovery = nullptr;  // if set, it replaces the handler once when the call fails

@@ -105,6 +105,7 @@ constexpr FieldLimit table[] = {
     {"CreateHookRequest", "name", Bytes, none, &Limits::device_name_bytes_max, shared},
     {"EmbeddedLoginRequest", "external_id", Bytes, 1, 256},
     {"EmbeddedLoginRequest", "expires_in_s", Value, 1, shard::embedded_login_s_max},
+    {"FindGuestRequest", "external_id", Bytes, 1, 256},
     {"PollEventsRequest", "wait_s", Value, none, bounds::poll_wait_s_max},
     {"SetWebhookRequest", "url", Bytes, none, url_bytes_max},
 };

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/gateway/content.h"
+#include "core/shard/access.h"
 
 namespace chasqui::api {
 
@@ -16,7 +17,9 @@ Task<> refuse_cluster_operation(Call& call) {
 }
 
 Task<ExternalResponse> try_external(Call& call, const ExternalRequest& request) {
-  co_await call.external_work(request.SerializePartialAsString());
+  ExternalRequest guest;  // Concatenated messages are merged.
+  if (shard::is_embedded(call.caller.row)) guest.set_is_for_guest(true);
+  co_await call.external_work(request.SerializePartialAsString() + guest.SerializePartialAsString());
   ExternalResponse response;
   if (!call.external_response || !response.ParsePartialFromString(*call.external_response)) {
     response.set_code(client::UNAVAILABLE);

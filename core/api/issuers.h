@@ -26,6 +26,7 @@ class Authorities {
   Task<> read(Call& call);
   // `issuer` must have been added before read(). An unknown issuer never ends.
   [[nodiscard]] bool have_ended(const state::Issuer& issuer) const;
+  [[nodiscard]] const state::Account& account(UserId user) const { return accounts_.at(user); }
 
  private:
   std::map<UserId, state::Account> accounts_;

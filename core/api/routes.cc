@@ -43,6 +43,7 @@ std::string_view scope_of(Access access) {
     case Access::Groups: return "groups";
     case Access::Profiles: return "profiles";
     case Access::Embed: return "embed";
+    case Access::Guests: return "guests";
     case Access::Hook: return "hook";
     case Access::Scim: return "scim";
     case Access::Admin: return "admin";

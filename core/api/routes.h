@@ -9,6 +9,7 @@
 #include "core/api/bots/routes.h"
 #include "core/api/chat/routes.h"
 #include "core/api/groups/routes.h"
+#include "core/api/guests/routes.h"
 #include "core/api/identity/routes.h"
 #include "core/api/moderation/routes.h"
 #include "core/api/push/routes.h"
@@ -31,6 +32,7 @@ enum class Access : std::uint8_t {
   Groups,
   Profiles,
   Embed,    // only a bot token with that scope
+  Guests,   // likewise
   Hook,     // the token of an incoming webhook, which is valid for no other route
   Scim,     // only a bot token with the scim scope
   Admin,    // an administrator, a bot token with the admin scope, or the local admin socket
@@ -42,6 +44,7 @@ enum class Access : std::uint8_t {
 #define CHASQUI_API_ROUTES(X) \
   CHASQUI_CHAT_ROUTES(X)      \
   CHASQUI_ACCOUNTS_ROUTES(X)  \
+  CHASQUI_GUESTS_ROUTES(X)    \
   CHASQUI_IDENTITY_ROUTES(X)  \
   CHASQUI_PUSH_ROUTES(X)      \
   CHASQUI_GROUPS_ROUTES(X)    \

@@ -295,6 +295,7 @@ void add_audit(Call& call, Query& transaction, const char* action, const std::st
 Query frame_query(const Call& call, ShardId shard, const client::ClientFrame& frame) {
   Query query(shard);
   query.body.set_user(call.caller.id.value());
+  query.body.set_confined_to(call.confined_to.value());
   query.body.set_frame(frame.SerializeAsString());
   return query;
 }

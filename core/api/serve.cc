@@ -7,6 +7,7 @@
 #include "core/api/chat/replay.h"
 #include "core/api/entry_points.h"
 #include "core/api/field_limits.h"
+#include "core/api/guests/confinement.h"
 #include "core/api/handlers.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
@@ -80,6 +81,15 @@ Task<> touch_token(Call& call, const DeviceProof& proof) {
   co_await call.try_ask(std::move(query));
 }
 
+Task<> check_token_issuer(Call& call) {
+  Authorities authorities;
+  authorities.add(call.token.issuer());
+  co_await authorities.read(call);
+  if (authorities.have_ended(call.token.issuer())) co_await call.fail(shard::token_ended(call.token));
+  const UserId application(call.caller.row.security().application());  // the last authority of a guest's login
+  if (application && shard::is_confined(authorities.account(application))) call.confined_to = application;
+}
+
 // Every request reads the token from its shard's leader, so a revocation takes effect when it commits.
 Task<> authenticate(Call& call, const Route& route) {
   const DeviceProof proof = call.input.token.value_or(DeviceProof());
@@ -93,10 +103,7 @@ Task<> authenticate(Call& call, const Route& route) {
       call.caller = {proof.user, decode<state::Account>(found.rows.rows(1).value())};
       call.context.senders.set_valid(proof, true);
       if (call.input.part != ApiCall::Part::Body) co_await charge_token(call, route);
-      if (shard::ends_with_issuer(call.token)) {
-        const bool is_ended = co_await has_ended(call, call.token.issuer());
-        if (is_ended) co_await call.fail(shard::token_ended(call.token));
-      }
+      if (shard::ends_with_issuer(call.token)) co_await check_token_issuer(call);
       if (call.now().wall.ms - call.token.last_seen_ms() > 3'660'000) co_await touch_token(call, proof);
       co_return;
     }
@@ -105,7 +112,8 @@ Task<> authenticate(Call& call, const Route& route) {
   co_await reject_stranger(call, no_valid_token(call, route));
 }
 
-std::optional<shard::Refused> refuse_access(const Call& call, Access access) {
+std::optional<shard::Refused> refuse_access(const Call& call, const Route& route) {
+  const Access access = route.access;
   CHASQUI_ASSERT(call.caller.id, "access is decided after authentication");
   const auto denied = [](const char* why) { return shard::Refused{client::PERMISSION_DENIED, why, {}}; };
   const bool is_hook = !call.token.hook_conversation().empty();
@@ -114,12 +122,16 @@ std::optional<shard::Refused> refuse_access(const Call& call, Access access) {
                             .precedes_totp = access == Access::AnyToken || access == Access::TotpSetup};
   if (auto refused = shard::refuse_token(call.token, call.caller.row, use, call.policy(), call.now().wall))
     return refused;
+  if (call.confined_to && !confinement::decide({call.caller.id, call.confined_to}, route.operation).is_listed)
+    return confinement::denial();
   if (access == Access::Hook && !is_hook)
     return denied("this token does not belong to an incoming webhook: create one for a bot");
   if (access == Access::Scim && !call.is_bot())
     return denied("a person's login is not valid for SCIM: create a bot token with the scope scim");
   if (access == Access::Embed && !call.is_bot())
     return denied("only an application can log in its users: use a bot token with the embed scope");
+  if (access == Access::Guests && !call.is_bot())
+    return denied("only an application can manage its users: use a bot token with the guests scope");
   if (access == Access::Operator)
     return denied("this route is available only through the admin socket: run the command on a server");
   if (access == Access::Admin && !call.is_bot() && !call.caller.row.security().is_admin()) {
@@ -156,7 +168,7 @@ Task<> authorize(Call& call, const Route& route) {
     }
   } else if (!call.input.is_operator) {
     co_await authenticate(call, route);
-    const std::optional<shard::Refused> refused = refuse_access(call, route.access);
+    const std::optional<shard::Refused> refused = refuse_access(call, route);
     if (refused) co_await call.fail(*refused);
   } else if (route.access != Access::Admin && route.access != Access::Operator) {
     co_await call.fail(client::PERMISSION_DENIED, "this route acts as a user: call it over HTTP with a token");

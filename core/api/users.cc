@@ -5,6 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/api/guests/ties.h"
 #include "core/api/handles.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
@@ -27,11 +28,14 @@ Task<> charge_lookup(Call& call, bool is_known) {
   if (is_known) rates.refund_lookup(requester);
 }
 
-void collect_users(google::protobuf::Message& root, std::vector<User*>& users) {
+void collect_users(google::protobuf::Message& root, std::vector<User*>& users, std::vector<const User*>& mentions) {
   for (std::vector<google::protobuf::Message*> open{&root}; !open.empty();) {
     google::protobuf::Message* message = open.back();
     open.pop_back();
     if (message->GetDescriptor() == User::descriptor()) users.push_back(static_cast<User*>(message));
+    if (message->GetDescriptor() == Event::descriptor() && !static_cast<Event*>(message)->has_change()) {
+      for (const User& user : static_cast<Event*>(message)->users()) mentions.push_back(&user);
+    }
     const auto& reflection = *message->GetReflection();
     std::vector<const google::protobuf::FieldDescriptor*> fields;
     reflection.ListFields(*message, &fields);
@@ -42,6 +46,19 @@ void collect_users(google::protobuf::Message& root, std::vector<User*>& users) {
         open.push_back(reflection.MutableRepeatedMessage(message, field, i));
     }
   }
+}
+
+// A sender can mention any ID, so a confined guest could otherwise look anybody up.
+Task<> drop_hidden_mentions(Call& call, const std::vector<const User*>& mentions, std::vector<User*>& users) {
+  std::set<UserId> distinct;
+  for (const User* mention : mentions) distinct.emplace(mention->id());
+  std::vector<UserId> named(distinct.begin(), distinct.end());
+  const std::vector<UserId> hidden =
+      co_await find_outsiders(call, std::move(named), confinement::Tie::Past, MonoTime());
+  const std::set<const User*> is_mention(mentions.begin(), mentions.end());
+  std::erase_if(users, [&](const User* user) {
+    return is_mention.contains(user) && std::ranges::binary_search(hidden, UserId(user->id()));
+  });
 }
 
 // The first of `words` that starts with `prefix`; empty if none does.
@@ -91,6 +108,11 @@ Task<> refuse_unknown_handle(Call& call, const std::string& name) {
   co_await call.fail(client::NOT_FOUND, "no user has the handle " + handle + ": check the spelling");
 }
 
+Task<> refuse_hidden_user(Call& call, UserId user) {
+  const bool is_hidden = co_await is_hidden_from_caller(call, user);
+  if (is_hidden) co_await call.fail(client::NOT_FOUND, "that user does not exist or has been deleted");
+}
+
 bool is_handle(const std::string& name) {
   return name.find(':') == std::string::npos;
 }
@@ -101,14 +123,18 @@ Task<UserId> named_user(Call& call, const std::string& name) {
   if (trimmed.starts_with("id:")) {
     const UserId id = user_in_id_reference(trimmed);
     if (!id) co_await call.invalid("\"id:\" must be followed by a decimal user ID");
+    co_await refuse_hidden_user(call, id);
     co_return id;
   }
   const absl::StatusOr<std::string> handle = gateway::fold_handle(trimmed, call.limits());
   if (!handle.ok()) co_await call.fail(handle.status());
   const std::string row = co_await get_row(call, handle_key(call, *handle));
-  co_await charge_lookup(call, !row.empty());
-  if (row.empty()) co_await refuse_unknown_handle(call, name);
-  co_return UserId(decode<state::Handle>(row).user());
+  const UserId user(decode<state::Handle>(row).user());
+  const bool is_hidden = co_await is_hidden_from_caller(call, user);
+  const bool is_known = !row.empty() && !is_hidden;
+  co_await charge_lookup(call, is_known);
+  if (!is_known) co_await refuse_unknown_handle(call, name);
+  co_return user;
 }
 
 }  // namespace
@@ -139,6 +165,7 @@ Task<StoredAccount> resolve_user(Call& call, const std::string& name) {
 
 Task<ConversationId> resolve_conversation(Call& call, const std::string& name, UserId self) {
   const auto id = ConversationId::from_hex(absl::AsciiStrToLower(std::string(gateway::without_blanks_around(name))));
+  if (id && id->has_direct_member(self)) co_await refuse_hidden_user(call, id->other_than(self));
   if (id) co_return *id;
   if (gateway::without_blanks_around(name).find(' ') != std::string_view::npos)
     co_await call.invalid("a conversation cannot be named by its title: pass a handle or a conversation ID");
@@ -209,7 +236,9 @@ Task<AccountListing> search_accounts(Call& call, const std::string& query, const
 
 Task<> fill_handles(Call& call, google::protobuf::Message& message) {
   std::vector<User*> users;
-  collect_users(message, users);
+  std::vector<const User*> mentions;
+  collect_users(message, users, mentions);
+  if (call.confined_to) co_await drop_hidden_mentions(call, mentions, users);
   std::vector<std::string> wanted;
   wanted.reserve(users.size());
   for (const User* user : users) wanted.push_back(account_key(call, UserId(user->id())));
@@ -228,6 +257,7 @@ Task<> fill_handles(Call& call, google::protobuf::Message& message) {
     if (account.security().is_suspended()) users[i]->set_is_suspended(true);
     users[i]->set_handle(account.handle());
     users[i]->set_is_bot(account.security().is_bot());
+    if (shard::is_embedded(account)) users[i]->set_is_guest(true);
   }
 }
 
@@ -241,6 +271,7 @@ void describe_account(const StoredAccount& account, Account& out) {
   out.set_is_bot(security.is_bot());
   out.set_is_suspended(security.is_suspended());
   if (shard::is_embedded(account.row)) out.mutable_application()->set_id(security.application());
+  if (security.application_mode() != state::MODE_UNSET) out.set_is_confined(shard::is_confined(account.row));
   out.set_has_password(shard::has_password(account.row));
   out.set_has_sso(!security.identity().empty());
   if (security.has_identity_issuer()) describe_issuer(security.identity_issuer(), *out.mutable_sso_linked_by());

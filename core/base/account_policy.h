@@ -30,6 +30,7 @@ struct AccountPolicy {
   bool sso_has_groups_claim = false;
   std::vector<std::string> turn_urls = {};  // empty: no calls
   std::string turn_secret = {};
+  bool confine_applications = false;  // new ones
 
   // Logins from before this time have expired. 0: none has.
   [[nodiscard]] std::int64_t expired_before_ms(WallTime now) const {

@@ -171,6 +171,20 @@
   X(upload_conversation_refill_ms, 1000, 1, "ms per MiB",                                                              \
     "Refill interval of `upload_conversation_burst_mib`. The default allows 86400 MiB a day in addition to the "       \
     "burst.")                                                                                                          \
+  X(upload_guest_burst_mib, 256, 1073741824, "MiB",                                                                    \
+    "Burst of data that one guest of a confined application uploads. A file counts as at least 1 MiB. Excess uploads " \
+    "fail with HTTP 429, and a larger file with 413.")                                                                 \
+  X(upload_guest_refill_ms, 300000, 1, "ms per MiB",                                                                   \
+    "Refill interval of `upload_guest_burst_mib`. The default allows 288 MiB a day in addition to the burst.")         \
+  X(upload_application_burst_mib, 8192, 1073741824, "MiB",                                                             \
+    "Burst of data that all guests of one confined application upload. Excess uploads fail with HTTP 429.")            \
+  X(upload_application_refill_ms, 10000, 1, "ms per MiB",                                                              \
+    "Refill interval of `upload_application_burst_mib`. The default allows 8640 MiB a day in addition to the burst.")  \
+  X(signup_application_burst, 1000, 1000000, "accounts",                                                               \
+    "Burst of new guests of one confined application. Further first logins fail with HTTP 429.")                       \
+  X(signup_application_refill_ms, 5000, 1, "ms",                                                                       \
+    "Refill interval of `signup_application_burst`. The default allows 17280 new guests a day in addition to the "     \
+    "burst.")                                                                                                          \
   X(blobs_gathered_max, 1024, 65536, "files",                                                                          \
     "Files being replicated to a majority, in all shards that a node leads. Excess uploads fail with HTTP 503.")       \
   X(connection_address_burst, 4000, 1000000, "sockets",                                                                \

@@ -123,6 +123,10 @@ void Gateway::forget(SessionId id) {
   if (session->behind) behind_.erase({session->progress_at, id});
   if (session->recount_due) recounts_.erase({*session->recount_due, id});
   expiring_.erase({session->login_expires_at, id});
+  if (session->kind == AccountKind::Embedded) {
+    for (auto& [grant, sessions] : guests_) sessions.erase(id);
+    std::erase_if(guests_, [](const auto& one) { return one.second.empty(); });
+  }
   CHASQUI_ASSERT(missed_ >= session->missed.size() + session->recounted.size(),
                  "the heads kept for a session are counted");
   missed_ -= session->missed.size() + session->recounted.size();
@@ -188,7 +192,8 @@ void Gateway::one_frame(Now now, Session& session, client::ClientFrame& frame, s
     bad_frame(session.id, "Hello may be sent only once per session", out);
     return;
   }
-  if (session.state == Session::State::Checking) {
+  // Only that response says what the session may do.
+  if (session.state == Session::State::Checking || session.state == Session::State::Greeting) {
     bad_frame(session.id, "wait for the response to Hello before sending other frames", out);
     return;
   }
@@ -222,6 +227,7 @@ void Gateway::one_frame(Now now, Session& session, client::ClientFrame& frame, s
   request.request_id = frame.request_id();
   request.user = session.user;
   request.device = session.device;
+  request.confined_to = session.confined_to;
   request.asked_at = now.mono;
   const std::uint64_t wanted_ms = frame.deadline_ms() == 0 ? limits_.deadline_ms_max : frame.deadline_ms();
   // Less a tenth: the answer must be there when the time is up, and something may take time on the way.
@@ -358,6 +364,11 @@ std::optional<Gateway::OfShard> Gateway::greet(Now now, SessionId id, std::uint6
   session->gap_at = now.mono;
   session->kind = account_kind_from(answer_frame.hello().account_kind());
   if (answer_frame.has_hello()) answer_frame.mutable_hello()->clear_account_kind();
+  if (session->kind == AccountKind::Embedded) {
+    session->confined_to = UserId(answer_frame.hello().confined_to());
+    guests_[{answer_frame.hello().guest_issuer(), bool{session->confined_to}}].insert(id);
+    answer_frame.mutable_hello()->clear_guest_issuer();
+  }
   const client::HelloAnswer& hello = answer_frame.hello();
   if (hello.login_expires_in_ms() != 0) {
     session->login_expires_at = now.mono + limit_ms(hello.login_expires_in_ms());
@@ -676,7 +687,11 @@ void Gateway::device_gone(UserId user, DeviceId device, Outputs& out) {
   if (of_user == nullptr) return;
   const std::vector<SessionId> ids = *of_user;
   for (const SessionId id : ids) {
-    if (find(id)->device == device) end(id, client::GoAway::REVOKED, "this device is logged out", out);
+    const Session& session = *find(id);
+    if (session.device != device) continue;
+    // A guest's login may only have made room for another, and REVOKED would erase its data. Its next Hello says which.
+    const bool may_be_evicted = session.kind == AccountKind::Embedded && !session.is_leaving;
+    end(id, may_be_evicted ? client::GoAway::SHUTTING_DOWN : client::GoAway::REVOKED, "this device is logged out", out);
   }
 }
 

@@ -15,6 +15,8 @@
 #include <utility>
 #include <vector>
 
+#include <map>
+#include <set>
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "core/base/bounds.h"
@@ -38,7 +40,15 @@ struct Request {
   MonoTime asked_at;
   MonoTime deadline;
   client::ClientFrame frame;
-  std::string network;  // the session's, in a Hello or a request that the access log records; empty: not known
+  std::string network;      // the session's, in a Hello or a request that the access log records; empty: not known
+  UserId confined_to = {};  // as in Session
+};
+
+// What the session of an embedded account depends on, as of its Hello.
+struct GuestGrant {
+  std::string issuer;  // a state.Issuer; empty below feature level 17
+  bool is_confined = false;
+  friend auto operator<=>(const GuestGrant&, const GuestGrant&) = default;
 };
 
 struct Refusal {
@@ -124,6 +134,7 @@ class Gateway {
   // Another session of that device stands, at another node.
   void replaced(UserId user, SessionId session, Outputs& out);
   [[nodiscard]] bool belongs(SessionId session, UserId user) const;
+  [[nodiscard]] const std::map<GuestGrant, std::set<SessionId>>& guests() const { return guests_; }
 
   // The repair of receipts and presence (core/node/messaging/refresher.h). A *source* is a shard that pushes them.
   //
@@ -241,6 +252,7 @@ class Gateway {
   client::ClientMessage spare_message_;
   bool draining_ = false;         // the node is to stop; never taken back
   bool leaving_is_told_ = false;  // to those in leaving_
+  std::map<GuestGrant, std::set<SessionId>> guests_;
 };
 
 }  // namespace chasqui::gateway

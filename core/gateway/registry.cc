@@ -126,6 +126,14 @@ void Registry::expire(NodeId self, Now now) {
   for (const NodeId node : gone) drop_node(node);
 }
 
+std::vector<DeviceId> Registry::devices_of(UserId user) const {
+  std::vector<DeviceId> devices;
+  if (const std::vector<Registered>* of_user = by_user_.find(user)) {
+    for (const Registered& entry : *of_user) devices.push_back(entry.device);
+  }
+  return devices;
+}
+
 bool Registry::online(UserId user, DeviceId device) const {
   const std::vector<Registered>* of_user = by_user_.find(user);
   return of_user != nullptr && std::ranges::find(*of_user, device, &Registered::device) != of_user->end();

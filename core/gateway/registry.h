@@ -60,6 +60,7 @@ class Registry {
 
   [[nodiscard]] bool online(UserId user) const { return by_user_.contains(user); }
   [[nodiscard]] bool online(UserId user, DeviceId device) const;
+  [[nodiscard]] std::vector<DeviceId> devices_of(UserId user) const;  // that are online
   // The last sessions of users that went since this was asked last.
   [[nodiscard]] std::vector<Registered> take_left() { return std::exchange(left_, {}); }
   // The nodes with sessions of this user, each once.

@@ -114,6 +114,7 @@ struct Session {
   SessionId id;
   State state = State::Opened;
   AccountKind kind = AccountKind::Person;  // as of its Hello
+  UserId confined_to;                      // likewise: its user's application, if that is confined
   Address address{};
   MonoTime opened_at;
   MonoTime login_expires_at = MonoTime::never();

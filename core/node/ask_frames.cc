@@ -8,6 +8,7 @@ void encode_ask(const ShardRequest& request, peer::Ask& ask) {
   ask.set_user(request.user.value());
   ask.set_device(static_cast<std::uint32_t>(request.device.value()));
   ask.set_session(request.session.value());
+  ask.set_confined_to(request.confined_to.value());
   if (!request.network.empty()) ask.set_network(request.network);
   ask.set_frame(request.frame.SerializeAsString());
 }
@@ -64,7 +65,8 @@ void encode_outcome(Outcome what, peer::Answer& answer) {
     answer.mutable_gates()->Swap(gates);
   } else if (std::holds_alternative<CommandTaken>(what)) {
     answer.set_done(true);
-  } else if (std::holds_alternative<DeviceProven>(what)) {
+  } else if (const auto* proven = std::get_if<DeviceProven>(&what)) {
+    answer.set_confined_to(proven->confined_to.value());
     answer.set_is_device(true);
   } else if (const auto* granted = std::get_if<FileGranted>(&what)) {
     answer.set_file_bytes(granted->size_bytes);
@@ -91,7 +93,7 @@ std::optional<Outcome> decode_outcome(const peer::Answer& answer) {
       return shard::AccountCreated{UserId(answer.created().user()), DeviceId(answer.created().device())};
     case peer::Answer::kGates: return answer.gates();
     case peer::Answer::kDone: return CommandTaken{};
-    case peer::Answer::kIsDevice: return DeviceProven{};
+    case peer::Answer::kIsDevice: return DeviceProven{UserId(answer.confined_to())};
     case peer::Answer::kFileBytes:
       return FileGranted{answer.file_bytes(), answer.direct_id(), answer.time_corrected_ms()};
     case peer::Answer::kAcked:

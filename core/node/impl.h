@@ -28,6 +28,8 @@
 #include "core/gateway/gateway.h"
 #include "core/meta/placement.h"
 #include "core/node.h"
+#include "core/node/accounts/guest_quotas.h"
+#include "core/node/accounts/guest_sessions.h"
 #include "core/node/accounts/sessions.h"
 #include "core/node/api/event_polls.h"
 #include "core/node/api/scheduler.h"
@@ -167,7 +169,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void check_counts() const;
 
   // requests.cc
-  void request(Now now, gateway::Request& request, Outputs& out);
+  void request(Now now, gateway::Request& request, const std::vector<UserId>& hidden, Outputs& out);
   // Whom it is to be asked of; nullopt: nobody, and that was answered if it can be.
   std::optional<ShardId> shard_of_request(Now now, gateway::Request& request, Outputs& out);
 
@@ -294,6 +296,8 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   FeedExchange feed_;
   Expiry expiry_;
   TaskScheduler tasks_{config_, random_, gateway_.rates(), *this};
+  GuestSessions guest_sessions_{gateway_, tasks_, std::bind_front(&Impl::request, this)};
+  GuestQuotas guest_quotas_{config_.limits};
   Files files_;
   ShardJobs jobs_{config_, shards_, tasks_};
   Scrub scrub_;

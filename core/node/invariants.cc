@@ -60,6 +60,8 @@ void Node::Impl::check_invariants(std::span<const ShardId> concerned) const {
   sessions_.check_invariants();
   losses_.check_invariants();
   refresher_.check_invariants();
+  guest_sessions_.check_invariants();
+  guest_quotas_.check_invariants();
   feed_.check_invariants();
   files_.check_invariants();
   proposals_.check_invariants();

@@ -201,6 +201,7 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   refresher_.run(now, out);
   settle(now, out);
   refresher_.collect(now);
+  guest_sessions_.watch_grants();
   if (liveness_.take_news()) leadership_.tell_clock(now);
   rows_.write_due(now);
   proposals_.report_limits(out);
@@ -343,7 +344,8 @@ void Node::Impl::input(Now now, OlderRefused& in, Outputs&) {
 void Node::Impl::input(Now now, SessionFrame& in, Outputs& out) {
   std::vector<gateway::Request> requests;
   gateway_.frame(now, in, requests, out);
-  for (gateway::Request& one : requests) request(now, one, out);
+  for (gateway::Request& one : requests)
+    one.confined_to ? guest_sessions_.admit(now, one, out) : request(now, one, {}, out);
 }
 
 void Node::Impl::input(Now now, LogAppended& in, Outputs& out) {

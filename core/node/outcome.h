@@ -33,6 +33,7 @@ struct ShardRequest {
   client::ClientFrame frame;
   std::string network;                     // as gateway::Request has it
   std::unique_ptr<log::SendKey> send_key;  // of a send without a session
+  UserId confined_to;                      // the user's application, if that is confined
 };
 using RequestPtr = std::shared_ptr<const ShardRequest>;
 
@@ -45,6 +46,7 @@ using RequestPtr = std::shared_ptr<const ShardRequest>;
   part->asked_at = in.asked_at;
   part->deadline = in.deadline;
   part->network = in.network;
+  part->confined_to = in.confined_to;
   return part;
 }
 
@@ -59,7 +61,9 @@ struct HandleOwner {
   UserId user;  // 0: nobody has it
 };
 struct CommandTaken {};  // of a log.Command that has nothing to say in return
-struct DeviceProven {};
+struct DeviceProven {
+  UserId confined_to = {};  // as in ShardRequest
+};
 struct FileGranted {
   std::uint64_t size_bytes = 0;        // of a download
   std::string direct_id = {};          // likewise

@@ -10,7 +10,7 @@
 
 namespace chasqui {
 
-void Node::Impl::request(Now now, gateway::Request& in, Outputs& out) {
+void Node::Impl::request(Now now, gateway::Request& in, const std::vector<UserId>& hidden, Outputs& out) {
   const auto frame_case = in.frame.body_case();
   if (frame_case == client::ClientFrame::kPing) {
     client::ServerFrame frame;
@@ -18,7 +18,7 @@ void Node::Impl::request(Now now, gateway::Request& in, Outputs& out) {
     return gateway_.answer(now, in.session, in.request_id, frame, out);
   }
   if (frame_case == client::ClientFrame::kMarks) return receipts_.ask_marks(now, in, out);
-  if (frame_case == client::ClientFrame::kWatch) return ephemeral_.ask_watch(now, in, out);
+  if (frame_case == client::ClientFrame::kWatch) return ephemeral_.ask_watch(now, in, hidden, out);
   if (frame_case == client::ClientFrame::kTyping) return ephemeral_.typing(now, in, out);
   const std::optional<ShardId> shard = shard_of_request(now, in, out);
   if (!shard) return;

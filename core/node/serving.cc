@@ -2,7 +2,9 @@
 #include <memory>
 #include <utility>
 
+#include "core/api/guests/confinement.h"
 #include "core/base/check.h"
+#include "core/base/levels.h"
 #include "core/base/points.h"
 #include "core/node/impl.h"
 #include "core/node/requests/requests.h"
@@ -16,6 +18,7 @@ RequestPtr request_of(const peer::ApiQuery& query, const Asker& asker, MonoTime 
   auto request = std::make_shared<ShardRequest>();
   request->asker = asker;
   request->user = UserId(query.user());
+  request->confined_to = UserId(query.confined_to());
   request->deadline = deadline;
   if (query.has_send_key()) request->send_key = std::make_unique<log::SendKey>(query.send_key());
   client::ClientFrame& frame = request->frame;
@@ -24,10 +27,20 @@ RequestPtr request_of(const peer::ApiQuery& query, const Asker& asker, MonoTime 
   return frame.has_send() || wire::source_of(frame) == wire::RequestSource::SessionOrApi ? request : nullptr;
 }
 
+log::Command with_connected_logins(log::Command login, const Shard& shard) {
+  for (const DeviceId device : shard.leading->registry.devices_of(UserId(login.add_device().user())))
+    login.mutable_add_device()->mutable_embedded()->add_connected(static_cast<std::uint32_t>(device.value()));
+  return login;
+}
+
 }  // namespace
 
 void Node::Impl::serve(Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
   CHASQUI_ASSERT(shard.led(), "requests are served by a leader");
+  // This covers the requests that HTTP handlers make. A send is refused in the log instead.
+  if (request->confined_to && !request->frame.has_send() &&
+      !api::confinement::decide({request->user, request->confined_to}, &request->frame).is_listed)
+    return respond(now, request->asker, as_refusal(api::confinement::denial()), out);
   switch (request->frame.body_case()) {
     case client::ClientFrame::kHello: return sessions_.hello(now, shard, request, out);
     case client::ClientFrame::kSend: return sends_.send(now, shard, request, out);
@@ -63,6 +76,8 @@ void Node::Impl::serve(Now now, Shard& shard, const Asker& asker, const AskedOfS
     if (api->has_get()) return requests::get_rows(*this, now, shard, asker, api->get(), out);
     if (api->has_scan()) return requests::scan_rows(*this, now, shard, asker, api->scan(), out);
     if (api->has_poll()) return polls_.serve(now, shard, asker, UserId(api->user()), api->poll(), out);
+    if (api->has_quota())
+      return respond(now, asker, guest_quotas_.charge(now.mono, UserId(api->user()), api->quota(), out), out);
     if (api->has_partial_text()) return partial_texts_.serve(now, shard, asker, *api, out);
     if (const RequestPtr request = request_of(*api, asker, deadline)) return serve(now, shard, request, out);
     return refuse(now, asker, client::UNIMPLEMENTED, "this node does not support this request type", out);
@@ -88,6 +103,8 @@ void Node::Impl::serve(Now now, Shard& shard, const Asker& asker, const AskedOfS
     };
     return prefetcher_.when_cached(now, shard, command, proceed, out);
   }
+  if (command.add_device().has_embedded() && shard.machine.level() >= levels::guests)
+    return propose_for(now, shard, asker, with_connected_logins(command, shard), deadline, true, answer, out);
   propose_for(now, shard, asker, command, deadline, gives_device, answer, out);
 }
 
@@ -118,6 +135,7 @@ void Node::Impl::take(Now now, NodeId from, const peer::Ask& ask, Outputs& out) 
       request->session = SessionId(ask.session());
       request->deadline = deadline;
       request->network = ask.network();
+      request->confined_to = UserId(ask.confined_to());
       if (!request->frame.ParseFromString(ask.frame())) break;
       const bool is_users = router_.of_user(user).shard == id;
       if (request->frame.has_hello() && !is_users) break;

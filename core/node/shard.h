@@ -40,6 +40,7 @@ struct Sent {
   bool is_first = false;       // it tells the header what was asked: see Gated
   bool shows_fault = false;    // clients must show `content_fault`, because they cannot work it out themselves
   bool is_to_deleted = false;  // it is proposed as refused, because its recipient is deleted
+  bool is_confined = false;    // likewise, because a confined guest may not send it
 };
 
 struct InFlight {

@@ -36,6 +36,7 @@ void reapply_account(Editor& editor, const Plan& plan, UserId user, Reapplied& c
       account.mutable_security()->clear_is_admin();
       account.mutable_security()->clear_reset_link();
       account.mutable_security()->clear_webhook();
+      account.mutable_security()->clear_is_suspended_by_application();
       if (account.security().has_scim()) account.mutable_security()->mutable_scim()->clear_owns_suspension();
     }
     const auto tombstone = plan.latest->get<records::Record>(shard::deleted_key(shard, user));

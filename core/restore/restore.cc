@@ -107,6 +107,8 @@ void drop_preconditions(const State& latest, ShardId shard, log::Command& comman
   for (log::RecordWrite& write : *transaction.mutable_writes()) {
     if (write.value().empty() || latest.store.get(write.key())) write.clear_expected();
   }
+  if (transaction.account().least_mode() == state::MODE_CONFINED)
+    transaction.mutable_account()->set_set_confined(true);                 // in place of add_token
   if (transaction.account().has_add_token()) transaction.clear_account();  // the token would get another ID here
   if (!transaction.account().has_redeem_reset()) return;
   const std::string key = keys::account(shard, UserId(transaction.account().user()));

@@ -132,7 +132,7 @@ bool has_scope(const state::Device& device, std::string_view scope) {
 }
 
 bool is_privileged_scope(std::string_view scope) {
-  return scope == admin_scope || scope == embed_scope || scope == scim_scope;
+  return scope == admin_scope || scope == embed_scope || scope == guests_scope || scope == scim_scope;
 }
 
 bool ends_with_issuer(const state::Device& device) {

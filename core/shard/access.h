@@ -18,6 +18,7 @@ namespace chasqui::shard {
 inline constexpr std::string_view files_scope = "files";
 inline constexpr std::string_view admin_scope = "admin";
 inline constexpr std::string_view embed_scope = "embed";
+inline constexpr std::string_view guests_scope = "guests";
 inline constexpr std::string_view scim_scope = "scim";
 inline constexpr std::uint32_t device_link_s_max = 600;
 
@@ -38,6 +39,9 @@ inline constexpr std::uint32_t device_link_s_max = 600;
 }
 [[nodiscard]] inline bool is_embedded_login(const state::Device& device) {
   return device.expires_ms() != 0;
+}
+[[nodiscard]] inline bool is_confined(const state::Account& bot) {
+  return bot.security().application_mode() == state::MODE_CONFINED;
 }
 [[nodiscard]] AccountKind account_kind(const state::Account& account);
 

@@ -47,7 +47,7 @@ class AccountEditor {
   }
 
   Reply edit(const Change& change) {
-    const bool needs_bot = change.has_add_token() || change.has_set_webhook();
+    const bool needs_bot = change.has_add_token() || change.has_set_webhook() || change.has_set_confined();
     const bool needs_person =
         change.set_admin() || change.has_set_identity() || change.has_issue_reset() || change.has_begin_totp();
     if (needs_bot && !security().is_bot()) return unsuitable("is not a bot: create a bot for tokens and webhooks");
@@ -60,7 +60,11 @@ class AccountEditor {
     if ((change.has_move_identity() || change.has_set_name()) && !has_grants())
       return Refused{client::UNAVAILABLE, no_administration_yet, {}};
     switch (change.what_case()) {
-      case Change::kSetSuspended: return set_administrators_suspension(change.set_suspended());
+      case Change::kSetSuspended: return change_suspension(change.set_suspended(), change.by_application());
+      case Change::kSetConfined:
+        security().set_application_mode(change.set_confined() ? state::MODE_CONFINED : state::MODE_OPEN);
+        break;
+      case Change::kRevokeAll: revoke_all_access(); break;
       case Change::kSetScim: return set_scim(change.set_scim());
       case Change::kSetAdmin: security().set_is_admin(change.set_admin()); break;
       case Change::kSetIdentity: set_identity(change.set_identity()); break;
@@ -71,7 +75,7 @@ class AccountEditor {
       case Change::kBeginTotp: return begin_totp(change.begin_totp());
       case Change::kTotpCode: return use_totp_code(change.totp_code());
       case Change::kRemoveTotp: security().clear_totp(); break;
-      case Change::kAddToken: return add_token(change.add_token());
+      case Change::kAddToken: return add_token(change.add_token(), change.least_mode());
       case Change::kRevokeDevice: return revoke(DeviceId(change.revoke_device()));
       case Change::kSetWebhook:
         *security().mutable_webhook() = change.set_webhook();
@@ -162,10 +166,12 @@ class AccountEditor {
     if (is_suspended && has_grants()) security().clear_webhook();
   }
 
-  Reply set_administrators_suspension(bool is_suspended) {
+  Reply change_suspension(bool is_suspended, bool by_application) {
+    if (by_application && is_suspended && security().is_suspended()) return Done{};
     if (!is_suspended && security().scim().is_inactive())
       return unsuitable("is deactivated through SCIM: reactivate them at the provider, or unassign the account first");
     if (security().has_scim()) security().mutable_scim()->clear_owns_suspension();
+    security().set_is_suspended_by_application(is_suspended && by_application);
     set_suspended(is_suspended);
     return Done{};
   }
@@ -240,7 +246,7 @@ class AccountEditor {
     return Done{};
   }
 
-  Reply add_token(const state::Device& token) {
+  Reply add_token(const state::Device& token, state::ApplicationMode least_mode) {
     if (std::string why = device_fault(token.name(), token.secret_hash()); !why.empty())
       return Refused{client::INVALID_ARGUMENT, std::move(why), {}};
     if (token.scopes().empty()) return Refused{client::INVALID_ARGUMENT, "a token requires at least one scope", {}};
@@ -261,6 +267,8 @@ class AccountEditor {
           view_.device(user_, DeviceId(actor_->device()))->issuer().authorities();
     }
     put_new_device(view_, user_, account_, token.name(), token.secret_hash(), effects_, row);
+    if (view_.level() >= levels::guests)
+      security().set_application_mode(std::max(security().application_mode(), least_mode));
     return Done{};
   }
 
@@ -357,6 +365,7 @@ Effects change_account(const ShardView& view, const log::AccountChange& change) 
   const state::Account* account = view.account(user);
   if (account == nullptr)
     return Effects::refused(client::NOT_FOUND, absl::StrCat("there is no user with the ID ", user.value()));
+  if (auto refused = refuse_application_change(view, *account, change)) return Effects::only(*std::move(refused));
   if (change.has_delete_account()) return erase_account(view, user, true);
   return AccountEditor(view, user).apply(change);
 }

@@ -1,10 +1,11 @@
 #include "core/shard/embedded.h"
 
 #include <algorithm>
-#include <utility>
+#include <tuple>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/base/levels.h"
 #include "core/shard/access.h"
 #include "core/shard/devices.h"
 
@@ -35,12 +36,33 @@ std::optional<Refused> refuse_embedded_login(const state::Account& account, cons
   return std::nullopt;
 }
 
-void evict_embedded_login(const ShardView& view, UserId user, state::Account& account, Effects& effects) {
+std::optional<Refused> refuse_application_change(const ShardView& view, const state::Account& account,
+                                                 const log::AccountChange& change) {
+  const bool needs_level = change.by_application() || change.has_set_confined() || change.has_revoke_all() ||
+                           change.least_mode() == state::MODE_CONFINED;
+  if (needs_level && view.level() < levels::guests) return Refused{client::UNAVAILABLE, no_embedding_yet, {}};
+  if (!change.by_application()) return std::nullopt;
+  const state::Security& security = account.security();
+  if (!is_embedded(account) || security.application() != change.actor().user())
+    return Refused{client::PERMISSION_DENIED, "an application can manage only the accounts that it has created", {}};
+  // After a deletion, the same user would get a new account.
+  const bool lifts_suspension = change.has_delete_account() || (change.has_set_suspended() && !change.set_suspended());
+  if (lifts_suspension && security.is_suspended() && !security.is_suspended_by_application())
+    return account_suspended();
+  return std::nullopt;
+}
+
+void evict_embedded_login(const ShardView& view, const log::AddDevice& command, state::Account& account,
+                          Effects& effects) {
+  const UserId user(command.user());
   CHASQUI_ASSERT(is_embedded(account) && !account.devices().empty(), "only an application replaces a valid login");
   const auto worth = [&](std::uint32_t id) {
     const state::Device& login = *view.device(user, DeviceId(id));
     CHASQUI_ASSERT(is_embedded_login(login), "each device of an embedded account expires");
-    return std::pair(login.expires_ms() > view.time().ms, id);
+    const bool is_valid = login.expires_ms() > view.time().ms;
+    const bool is_connected =
+        view.level() >= levels::guests && std::ranges::count(command.embedded().connected(), id) > 0;
+    return std::tuple(is_valid, is_valid && is_connected, id);
   };
   drop_device(view, user, account, DeviceId(std::ranges::min(account.devices(), {}, worth)), effects);
 }

@@ -31,7 +31,12 @@ inline constexpr char no_embedding_yet[] =
 [[nodiscard]] std::optional<Refused> refuse_embedded_login(const state::Account& account,
                                                            const log::AddDevice& command);
 
-// Removes the oldest expired login or, if none has expired, the oldest login. The caller puts `account`.
-void evict_embedded_login(const ShardView& view, UserId user, state::Account& account, Effects& effects);
+// Refuses a change that needs feature level 17 below it, and what an application may not do to `account`.
+[[nodiscard]] std::optional<Refused> refuse_application_change(const ShardView& view, const state::Account& account,
+                                                               const log::AccountChange& change);
+
+// Removes the oldest login that has expired, or else that is not connected, or else of all. The caller puts `account`.
+void evict_embedded_login(const ShardView& view, const log::AddDevice& command, state::Account& account,
+                          Effects& effects);
 
 }  // namespace chasqui::shard

@@ -85,6 +85,7 @@ struct Config {
 
   std::string registration = "open";
   bool password_login = true;
+  bool confine_applications = false;
   bool directory = false;
   std::string trust = "public";
   std::uint64_t access_log_days = 90;

@@ -57,8 +57,10 @@ toml::table typed_value(const std::string& value, std::string_view example) {
 }
 
 // The variables that change only a default, each with the key whose default it changes.
-constexpr std::array<std::pair<const char*, std::string_view>, 2> default_variables{
-    {{"default_registration", "accounts.registration"}, {"default_trust", "accounts.trust"}}};
+constexpr std::array<std::pair<const char*, std::string_view>, 3> default_variables{
+    {{"default_registration", "accounts.registration"},
+     {"default_trust", "accounts.trust"},
+     {"default_confine_applications", "accounts.confine_applications"}}};
 
 }  // namespace
 

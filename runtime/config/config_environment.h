@@ -19,8 +19,7 @@ class ConfigEnvironment {
 
   // For parse_config(), because the profile is applied before any individual limit.
   [[nodiscard]] std::optional<std::string> limits_profile() const;
-  // The configuration before the file is read. CHASQUID_DEFAULT_REGISTRATION and CHASQUID_DEFAULT_TRUST let a package
-  // choose other defaults.
+  // The configuration before the file is read. The CHASQUID_DEFAULT_ variables let a package choose other defaults.
   [[nodiscard]] absl::StatusOr<Config> defaults() const;
   [[nodiscard]] absl::Status apply(Config& config) const;
   // Brings paths and origins into their canonical form.

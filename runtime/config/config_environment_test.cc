@@ -45,11 +45,13 @@ TEST(ConfigEnvironment, values_are_read_as_people_write_them) {
 
 TEST(ConfigEnvironment, a_package_can_change_the_defaults_of_registration_and_trust) {
   const std::vector<const char*> entries{"CHASQUID_DEFAULT_REGISTRATION=invite", "CHASQUID_DEFAULT_TRUST=organization",
-                                         nullptr};
+                                         "CHASQUID_DEFAULT_CONFINE_APPLICATIONS=true", nullptr};
   const Config config = ConfigEnvironment::read(entries.data())->defaults().value();
   EXPECT_EQ(config.registration, "invite");
   EXPECT_EQ(config.trust, "organization");
   EXPECT_EQ(Config().trust, "public");
+  EXPECT_TRUE(config.confine_applications);
+  EXPECT_FALSE(Config().confine_applications);
 }
 
 TEST(ConfigEnvironment, errors_name_the_variable) {

@@ -317,6 +317,11 @@ const std::vector<KeyRow>& config_key_rows() {
           .same_value(),
       bool_row("accounts.directory", "Let every user list all users and search them by name.", &Config::directory)
           .same_value(),
+      bool_row("accounts.confine_applications",
+               "Make every new application confined, so that its guests reach only its bot and the conversations that "
+               "they are added to.",
+               &Config::confine_applications)
+          .same_value(),
       string_row("accounts.trust",
                  "Whether people are strangers to each other: \"public\" (message requests and strict limits) or "
                  "\"organization\" (neither). Administrators and bots are never strangers.",

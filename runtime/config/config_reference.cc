@@ -43,7 +43,8 @@ Every key has an environment variable: `CHASQUID_`, then the key in upper case w
 `CHASQUID_NODE_ID=2` and `CHASQUID_LIMITS_DEVICES_MAX=20`. Strings need no quotes. A list is comma-separated or a TOML
 array, and `cluster.peers` is always a TOML array. Append `_FILE` to a variable's name to read its value from a file.
 `CHASQUID_DEFAULT_REGISTRATION` changes only the default of `accounts.registration`, so the file overrides it.
-`CHASQUID_DEFAULT_TRUST` does the same for `accounts.trust`.
+`CHASQUID_DEFAULT_TRUST` does the same for `accounts.trust`, and `CHASQUID_DEFAULT_CONFINE_APPLICATIONS` for
+`accounts.confine_applications`.
 An unknown `CHASQUID_` variable is logged as a warning. No key contains a secret: `tls.key`, `cluster.key` and
 `media.object_store_keys` name files. A path may start with `~/` for `$HOME`.
 

@@ -94,7 +94,8 @@ AccountPolicy account_policy(const Config& config) {
           .sso_subject_claim = config.oidc_subject_claim,
           .sso_has_groups_claim = !config.oidc_groups_claim.empty(),
           .turn_urls = config.calls_turn_urls,
-          .turn_secret = config.calls_turn_secret};
+          .turn_secret = config.calls_turn_secret,
+          .confine_applications = config.confine_applications};
 }
 
 absl::Status load_relay(Config& config) {
@@ -169,9 +170,9 @@ void Integrations::run(const std::string& request, const HealthSource& health, c
     done(result.ok() ? result->SerializePartialAsString() : with_status(result.status()));
   };
   if (work.has_new_vapid_key()) return push_.generate_key(respond);
-  if (work.has_check_push()) return push_.check(std::move(*work.mutable_check_push()), respond);
-  if (work.has_push()) return push_.send(std::move(*work.mutable_push()), respond);
-  if (work.has_link_preview()) return previewer_.fetch(work.link_preview(), respond);
+  if (work.has_check_push()) return push_.check(std::move(*work.mutable_check_push()), respond, work.is_for_guest());
+  if (work.has_push()) return push_.send(std::move(*work.mutable_push()), respond, work.is_for_guest());
+  if (work.has_link_preview()) return previewer_.fetch(work.link_preview(), respond, work.is_for_guest());
   if (work.has_zone_offsets()) return respond(find_zone_offsets(work.zone_offsets()));
   if (work.has_check_url()) {
     const absl::Status status = sender_.check_url(work.check_url());

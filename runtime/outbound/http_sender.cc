@@ -21,6 +21,8 @@
 namespace chasqui::outbound {
 namespace {
 
+constexpr char kGuestUrlRefusal[] = "a guest can use only a public HTTPS URL on port 443";
+
 constexpr std::size_t kIdleConnectionsMax = 128;
 constexpr std::size_t kSlowUrlsMax = 16'384;
 constexpr int kWaitingPollMs = 50;  // For queue deadlines and the lookup of peers, which do not wake the thread.
@@ -81,8 +83,10 @@ class HttpSender::Impl {
     }
   }
 
-  absl::StatusOr<Url> permitted_url(std::string_view input, bool is_trusted) const {
+  absl::StatusOr<Url> permitted_url(std::string_view input, bool is_trusted, bool is_for_guest) const {
     CHASQUI_ASSIGN(url, parse_url(input));
+    // The guard alone is not enough, because a request could reuse a connection that has skipped it.
+    if (is_for_guest && allowed_.contains(url.origin)) return absl::InvalidArgumentError(kGuestUrlRefusal);
     if (allowed_.contains(url.origin) || (is_trusted && (url.is_https || url.is_loopback))) return url;
     if (url.is_loopback || (url.ip && !is_allowed_address(*url.ip))) {
       return guard_error(url.origin, "is not a public address");
@@ -92,7 +96,7 @@ class HttpSender::Impl {
   }
 
   void send(Request request, Callback done) {
-    const auto url = permitted_url(request.url, request.is_trusted);
+    const auto url = permitted_url(request.url, request.is_trusted, request.is_for_guest);
     absl::Status status = url.ok() ? check_headers(request) : url.status();
     std::unique_lock lock(mutex_);
     if (is_stopped_) return;
@@ -227,8 +231,9 @@ HttpSender::~HttpSender() {
   stop();
 }
 
-absl::Status HttpSender::check_url(std::string_view url) const {
-  return impl_->permitted_url(url, /*is_trusted=*/false).status();
+absl::Status HttpSender::check_url(std::string_view url, bool is_for_guest) const {
+  const absl::Status status = impl_->permitted_url(url, /*is_trusted=*/false, is_for_guest).status();
+  return status.ok() || !is_for_guest ? status : absl::InvalidArgumentError(kGuestUrlRefusal);
 }
 
 void HttpSender::send(Request request, Callback done) {

@@ -50,6 +50,7 @@ struct Request {
   Lane lane = Lane::Background;
   bool accepts_gzip = false;  // response_bytes_max then applies both before and after decompression.
   bool is_trusted = false;    // The operator configured this origin: allows any HTTPS address, and HTTP on loopback.
+  bool is_for_guest = false;  // The exempt origins are refused.
 };
 
 struct Response {
@@ -74,7 +75,7 @@ class HttpSender {
   ~HttpSender();
 
   // Returns INVALID_ARGUMENT if the URL is malformed, or if the guard can refuse it without resolving its host name.
-  [[nodiscard]] absl::Status check_url(std::string_view url) const;
+  [[nodiscard]] absl::Status check_url(std::string_view url, bool is_for_guest = false) const;
 
   // Calls `done` once, unless the sender stops first. It runs on the sender's thread, or before send() returns if the
   // request is refused immediately. It may call send(), but must not block or call stop().

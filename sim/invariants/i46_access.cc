@@ -8,6 +8,7 @@ namespace {
 // Derived from the path and the method, so that a wrong access column in the route table is detected.
 std::string scope_by_path(const api::Route& route) {
   if (route.path.starts_with("/v1/admin/")) return "admin";
+  if (route.path.starts_with("/v1/embedded/users")) return "guests";
   if (route.path.starts_with("/v1/embedded/")) return "embed";
   if (route.path.starts_with("/v1/hooks/")) return "hook";
   if (route.path == "/v1/events") return "messages:read";
@@ -48,7 +49,8 @@ bool ApiAccess::is_allowed(const ApiExchange& exchange) const {
   if (device.link_expires_ms != 0) return false;
   const std::string scope = scope_by_path(api::route_of(*exchange.operation));
   if (!account.security.is_bot())
-    return scope == "admin" ? account.security.is_admin() : scope != "hook" && scope != "embed" && scope != "scim";
+    return scope == "admin" ? account.security.is_admin()
+                            : scope != "hook" && scope != "embed" && scope != "guests" && scope != "scim";
   return exchange.operation == Operation::get_me ? device.hook_conversation.empty()
                                                  : std::ranges::count(device.scopes, scope) > 0;
 }

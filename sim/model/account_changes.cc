@@ -21,6 +21,17 @@ bool suits(const log::AccountChange& change, const AccountsModel::Account& accou
   return !security.is_bot() || (!change.set_admin() && !change.has_set_identity());
 }
 
+// log.proto: an application "can neither restore nor delete what an administrator has suspended."
+client::Code refusal_for_application(const log::AccountChange& change, const state::Security& security,
+                                     std::uint32_t level) {
+  const bool confines = change.has_set_confined() || change.least_mode() == state::MODE_CONFINED;
+  if (level < 17 && (confines || change.by_application() || change.has_revoke_all())) return client::UNAVAILABLE;
+  if (!change.by_application()) return client::OK;
+  if (security.application() == 0 || security.application() != change.actor().user()) return client::PERMISSION_DENIED;
+  if (!security.is_suspended() || security.is_suspended_by_application() || change.set_suspended()) return client::OK;
+  return change.has_set_suspended() || change.has_delete_account() ? client::PERMISSION_DENIED : client::OK;
+}
+
 }  // namespace
 
 void AccountsModel::revoke_all(UserId user, std::uint32_t level) {
@@ -92,6 +103,8 @@ client::Code AccountsModel::apply(const log::AccountChange& change, const Logged
     return client::OK;
   }
   if (!accounts_.contains(user)) return client::NOT_FOUND;
+  if (const client::Code code = refusal_for_application(change, accounts_.at(user).security, level); code != client::OK)
+    return code;
   if (change.has_delete_account()) {
     erase(user, true, level);
     return client::OK;
@@ -99,6 +112,9 @@ client::Code AccountsModel::apply(const log::AccountChange& change, const Logged
   Account& account = accounts_.at(user);
   const bool administered = account.administers();
   const client::Code code = edit(change, entry.time, level);
+  if (code == client::OK && level >= 17 && change.has_add_token() &&
+      change.least_mode() > account.security.application_mode())
+    account.security.set_application_mode(change.least_mode());
   if (administered && !account.administers()) ++account.terms_ended;
   if (!administered && account.administers() && level >= 11) account.security.set_admin_term(entry.index.value());
   return code;
@@ -119,10 +135,16 @@ client::Code AccountsModel::edit(const log::AccountChange& change, LogTime now, 
   if (change.has_set_scim()) return set_scim(user, change.set_scim(), level);
   if (change.has_set_suspended()) {
     if (!change.set_suspended() && account.security.scim().is_inactive()) return client::FAILED_PRECONDITION;
+    const bool is_own = !account.security.is_suspended() || account.security.is_suspended_by_application();
+    account.security.set_is_suspended_by_application(change.set_suspended() && change.by_application() && is_own);
     account.security.set_is_suspended(change.set_suspended());
     if (account.security.has_scim()) account.security.mutable_scim()->clear_owns_suspension();
   }
-  if (change.set_suspended()) revoke_all(user, level);
+  if (change.has_set_confined()) {
+    if (!account.security.is_bot()) return client::FAILED_PRECONDITION;
+    account.security.set_application_mode(change.set_confined() ? state::MODE_CONFINED : state::MODE_OPEN);
+  }
+  if (change.set_suspended() || change.has_revoke_all()) revoke_all(user, level);
   if (change.has_set_admin()) account.security.set_is_admin(change.set_admin());
   if (change.has_set_identity() && change.set_identity() != account.security.identity()) {
     if (!account.security.identity().empty()) revoke_all(user, level);

@@ -32,7 +32,7 @@ client::Code AccountsModel::add_token(UserId user, const state::Device& token, c
   if (actor == nullptr) return client::OK;
   state::Issuer& issuer = added.issuer.emplace(*actor);
   if (!is_own || std::ranges::count(added.scopes, "admin") + std::ranges::count(added.scopes, "embed") +
-                         std::ranges::count(added.scopes, "scim") ==
+                         std::ranges::count(added.scopes, "guests") + std::ranges::count(added.scopes, "scim") ==
                      0)
     return client::OK;
   const DeviceId predecessor(actor->device());

@@ -141,7 +141,13 @@ void AccountsModel::add_device(const LoggedAccount& command, LogTime now, std::u
   if (const std::vector<DeviceId> logins = account.logged_in(); command.embedded && logins.size() >= device_limit) {
     const auto expired =
         std::ranges::find_if(logins, [&](DeviceId id) { return account.devices.at(id).expires_ms <= now.ms; });
-    account.devices.at(expired != logins.end() ? *expired : logins.front()).is_out = true;
+    const auto unused = std::ranges::find_if(logins, [&](DeviceId id) {
+      return level < 17 || std::ranges::count(command.embedded->connected(), id.value()) == 0;
+    });
+    account.devices.at(expired != logins.end()  ? *expired
+                       : unused != logins.end() ? *unused
+                                                : logins.front())
+        .is_out = true;
   }
   if (level >= 9 && command.expired_before_ms != 0 && account.logged_in().size() >= device_limit) {
     const DeviceId oldest = std::ranges::min(account.logged_in(), {}, login_ms);

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/shard/totp.h"
+#include "sim/spec/guests.h"
 #include "sim/spec/membership.h"
 
 namespace chasqui::sim::spec {
@@ -21,6 +22,7 @@ std::string scope_for(api::Access access) {
                                                             {Groups, "groups"},
                                                             {Profiles, "profiles"},
                                                             {Embed, "embed"},
+                                                            {Guests, "guests"},
                                                             {Hook, "hook"},
                                                             {api::Access::Scim, "scim"},
                                                             {Admin, "admin"}};
@@ -50,8 +52,8 @@ void authorize(Step& step, api::Access access, bool is_hello) {
   const bool administers = access == Access::Admin && step.caller().shown.is_admin();
   step.stop_if(access != Access::AnyToken && access != Access::TotpSetup && lacks_totp(step.state, login, administers),
                denied, Reason::TOTP_SETUP_REQUIRED);
-  step.stop_if(access == Access::Embed || access == Access::Hook || access == Access::Scim ||
-                   access == Access::Operator || (access == Access::Admin && !administers),
+  step.stop_if(access == Access::Embed || access == Access::Guests || access == Access::Hook ||
+                   access == Access::Scim || access == Access::Operator || (access == Access::Admin && !administers),
                denied);
 }
 
@@ -271,7 +273,8 @@ bool has_written(const State& state, UserId sender, UserId recipient) {
 }
 
 bool shows_presence(const State& state, const Account& user, const Account& watcher) {
-  return !watcher.blocks(user.id) && is_in_audience(state, user, user.privacy.presence(), watcher.id);
+  return !watcher.blocks(user.id) && may_watch(state, watcher.id, user.id) &&
+         is_in_audience(state, user, user.privacy.presence(), watcher.id);
 }
 
 bool shows_profile(const State& state, const Account& owner, UserId reader) {
@@ -302,6 +305,7 @@ void describe_users(const State& state, Message& message) {
     if (account.is_deleted) return user.set_is_deleted(true);
     user.set_handle(account.handle());
     user.set_is_bot(account.is_bot());
+    if (account.is_embedded()) user.set_is_guest(true);
     if (account.shown.is_suspended()) user.set_is_suspended(true);
     return;
   }

@@ -30,6 +30,9 @@ std::uint64_t weight_of(const std::string& name) {
                                                                     {"set_push", 8},
                                                                     {"restore_user", 8},
                                                                     {"delete_user", 1},
+                                                                    {"delete_guest", 1},
+                                                                    {"log_out_guest", 1},
+                                                                    {"suspend_guest", 2},
                                                                     {"delete_account", 1},
                                                                     {"delete_group", 1},
                                                                     {"suspend_user", 2},
@@ -101,6 +104,7 @@ std::string situation_of(const State& state, const Focus& focus) {
 Generator::Generator(State& state, Dice& dice) : state_(state), dice_(dice) {
   std::map<std::string_view, std::uint64_t> emphasis;
   const bool is_mostly_chat = dice_.chance(500'000);
+  has_guests_ = dice_.chance(500'000);
   for (const Operation& operation : operations_) {
     std::uint64_t factor = emphasis.try_emplace(area_of(operation), dice_.chance(250'000) ? 5 : 1).first->second;
     if (is_mostly_chat)
@@ -117,16 +121,19 @@ const Operation& Generator::choose_operation() {
   };
   int people = 0;
   int bots = 0;
+  int guests = 0;
   for (const auto& [id, account] : state_.accounts) {
     if (std::ranges::any_of(account.logins, [&](const auto& one) {
           return is_usable(state_, one.second) && !lacks_totp(state_, one.second, false);
         }))
-      ++(account.is_bot() ? bots : people);
+      ++(account.is_bot() ? bots : account.is_embedded() ? guests : people);
   }
   constexpr const char* ways_in[] = {"sign_up",        "log_in",     "log_in",      "sso_login",
                                      "reset_password", "begin_totp", "confirm_totp"};
   if (people < 5 && dice_.chance(600'000)) return named(any_of(dice_, ways_in));
   if (bots == 0 && dice_.chance(200'000)) return named("create_token");
+  if (has_guests_ && guests < 2 && dice_.chance(200'000))
+    return named(callers_of(named("log_in_embedded")).empty() ? "create_token" : "log_in_embedded");
   const auto groups = std::ranges::count_if(state_.conversations, [this](const auto& one) {
     return one.first.is_group() && state_.model.group(one.first)->size() > 1;
   });
@@ -144,7 +151,8 @@ std::vector<Login*> Generator::callers_of(const Operation& operation) const {
     callers.push_back(nullptr);
   if (!callers.empty() && access != Access::Admin) return callers;
   const std::string scope(api::scope_of(access));
-  const bool is_for_bots = access == Access::Embed || access == Access::Hook || access == Access::Scim;
+  const bool is_for_bots =
+      access == Access::Embed || access == Access::Guests || access == Access::Hook || access == Access::Scim;
   for (auto& [id, account] : state_.accounts) {
     if (!account.is_bot() && (is_for_bots || (access == Access::Admin && !account.shown.is_admin()))) continue;
     for (auto& [number, login] : account.logins) {

@@ -78,7 +78,7 @@ void notify_of_message(State& state, Account& user, const ConversationId& id, Se
   const Account& sender = state.accounts.at(event.sender);
   const bool has_name = !is_request && sender.shown.has_name() && shows_profile(state, sender, user.id);
   Push::Chat preview;
-  preview.set_sender(has_name ? sender.shown.name() : "@" + sender.handle());
+  preview.set_sender(has_name ? sender.shown.name() + (sender.is_embedded() ? " (guest)" : "") : "@" + sender.handle());
   if (id.is_group()) preview.set_title(state.conversations[id].title);
   if (!is_request && event.expires_ms == 0) preview_content(payload_of(state, id, seq), preview);
   notify(state, user, id, seq, is_request ? Push::REQUEST : Push::MESSAGE, preview);

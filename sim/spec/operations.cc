@@ -1,6 +1,7 @@
 #include "sim/spec/operations.h"
 
 #include "sim/spec/accounts.h"
+#include "sim/spec/guests.h"
 #include "sim/spec/rules/rules.h"
 
 namespace chasqui::sim::spec {
@@ -60,6 +61,8 @@ std::unique_ptr<Message> apply_rule(Step& step, const Request& request) {
     } else {
       authorize(step, operation.access(), operation.route == nullptr);
     }
+    step.stop_if(!may_request(step.state, step.caller_id(), operation.name), client::PERMISSION_DENIED,
+                 Reason::CONFINED);
     step.stop_if(request.is_malformed, client::INVALID_ARGUMENT);
     request.first_response ? predict_retry(step, request, *expected) : operation.rule(step, *request.body, *expected);
     step.accept();
@@ -67,6 +70,7 @@ std::unique_ptr<Message> apply_rule(Step& step, const Request& request) {
     return nullptr;
   }
   describe_users(step.state, *expected);
+  conceal_mentions(step.state, step.caller_id(), *expected);
   return expected;
 }
 

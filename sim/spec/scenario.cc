@@ -36,6 +36,7 @@ void reconfigure(Dice& dice, AccountPolicy& policy) {
   policy.require_totp = static_cast<AccountPolicy::RequireTotp>(dice.chance(750'000) ? 0 : policy.directory ? 1 : 2);
   policy.password_login = policy.sso_issuer.empty() || dice.chance(880'000);
   policy.directory = dice.chance(750'000);
+  policy.confine_applications = dice.chance(400'000);
   policy.link_previews = dice.chance(600'000);
   policy.sso_creates_accounts = dice.chance(800'000);
   policy.sso_has_groups_claim = dice.chance(800'000);

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/spec/accounts.h"
+#include "sim/spec/guests.h"
 #include "sim/spec/notifications.h"
 #include "sim/spec/reading.h"
 
@@ -66,7 +67,10 @@ LoggedSend command_of(const State& state, const Draft& draft) {
     if (!user.is_active() || !user.is_person()) send.passed_over.insert(id);
     const bool may_add = hears_of_invitation(state, user, draft.sender) &&
                          is_in_audience(state, user, user.privacy.adds(), draft.sender);
-    if (!may_add && draft.sender != server_user) send.not_added.insert(id);
+    const bool is_request = draft.sender != server_user && state.accounts.at(draft.sender).is_embedded() &&
+                            !user.is_bot() && !(user.shown.is_admin() && user.is_active()) &&
+                            !is_in_audience(state, user, client::CONTACTS, draft.sender);
+    if ((!may_add || is_request) && draft.sender != server_user) send.not_added.insert(id);
   }
   return send;
 }
@@ -223,6 +227,8 @@ Seq send_event(Step& step, const Draft& draft) {
   State& state = step.state;
   const ConversationId& id = draft.conversation;
   const client::GroupChange& change = draft.payload.change();
+  const bool is_permitted = draft.by_moderator || may_send(state, draft.sender, id, draft.payload);
+  step.refuse_if(!is_permitted, client::PERMISSION_DENIED, Reason::CONFINED);
   check_content(step, draft.payload);
   if (id.has_direct_member(draft.sender) && draft.payload.about().kind() != client::About::DELETION)
     step.refuse_if(state.accounts.at(id.other_than(draft.sender)).is_deleted, client::NOT_FOUND,
@@ -232,7 +238,8 @@ Seq send_event(Step& step, const Draft& draft) {
   LoggedSend send = command_of(state, draft);
   const client::Code code = state.model.refusal_of(send, {state.now_ms});
   step.refuse_if(code != client::OK, code);
-  if (!change.has_create()) check_quotas(step, draft);
+  if (!is_permitted) send.change.reset();
+  if (!change.has_create() && is_permitted) check_quotas(step, draft);
 
   const GroupModel* group = state.model.group(id);
   const bool must_wait = group != nullptr && group->must_be_let_in(draft.sender, {state.now_ms}, change);

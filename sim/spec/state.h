@@ -60,13 +60,14 @@ struct Login {
   std::optional<api::SetPushRequest> push;
   std::int64_t subscribed_ms = 0;
   bool is_connected = false;
+  bool was_confined = false;  // when it connected
 
   [[nodiscard]] api::Grant::Kind kind() const {
     if (scopes.empty()) return is_link ? api::Grant::DEVICE_LINK : api::Grant::DEVICE;
     return scopes.contains("hook") ? api::Grant::INCOMING_WEBHOOK : api::Grant::TOKEN;
   }
   [[nodiscard]] bool is_privileged() const {
-    return scopes.contains("admin") || scopes.contains("embed") || scopes.contains("scim");
+    return scopes.contains("admin") || scopes.contains("embed") || scopes.contains("guests") || scopes.contains("scim");
   }
 };
 
@@ -142,6 +143,7 @@ struct Account {
   std::set<ConversationId> claimed_groups;
   Scim scim;
   std::string external_id;  // of an embedded account
+  bool is_suspended_by_application = false;
   api::Webhook webhook;
   Issuer webhook_issuer;
   std::string webhook_secret;
@@ -165,6 +167,13 @@ struct Account {
   }
   [[nodiscard]] bool has_login(std::uint32_t number) const {
     return logins.contains(number) && !logins.at(number).is_out;
+  }
+  [[nodiscard]] std::vector<Login*> current_logins() {
+    std::vector<Login*> current;
+    for (auto& [number, login] : logins) {
+      if (!login.is_out) current.push_back(&login);
+    }
+    return current;
   }
   [[nodiscard]] client::Gate stance(UserId other) const {
     return stances.contains(other) ? stances.at(other) : client::REQUEST;

@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/digest.h"
+#include "sim/spec/guests.h"
 
 namespace chasqui::sim::spec {
 
@@ -49,15 +50,21 @@ std::string Step::display_name(const std::string& typed) {
   return trimmed(typed);
 }
 
+void Step::stop_if_hidden(UserId user) {
+  stop_if(!may_know_of(state, caller_id(), user), client::NOT_FOUND);
+}
+
 Account& Step::user_or_deleted(const std::string& name) {
   if (std::uint64_t id = 0; name.starts_with("id:")) {
     stop_if(!absl::SimpleAtoi(name.substr(3), &id), client::INVALID_ARGUMENT);
+    stop_if_hidden(UserId(id));
     return state.accounts.at(UserId(id));
   }
   const std::string folded = handle(name);
   const auto found =
       std::ranges::find_if(state.accounts, [&](const auto& one) { return one.second.handle() == folded; });
   stop_if(found == state.accounts.end(), client::NOT_FOUND);
+  stop_if_hidden(found->first);
   return found->second;
 }
 
@@ -69,6 +76,7 @@ Account& Step::user(const std::string& name) {
 
 ConversationId Step::conversation(const std::string& name, UserId self) {
   const auto id = ConversationId::from_hex(absl::AsciiStrToLower(trimmed(name)));
+  if (id && id->has_direct_member(caller_id())) stop_if_hidden(id->other_than(caller_id()));
   return id ? *id : ConversationId::direct(self ? self : caller_id(), user(name).id);
 }
 

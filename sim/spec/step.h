@@ -64,7 +64,8 @@ class Step {
   [[nodiscard]] UserId caller_id() const { return login == nullptr ? UserId() : login->user; }
   [[nodiscard]] Account& caller() const { return state.accounts.at(login->user); }
 
-  // These resolve a name as people type it, and stop if it names nothing.
+  void stop_if_hidden(UserId user);  // from a confined caller
+                                     // These resolve a name as people type it, and stop if it names nothing.
   [[nodiscard]] Account& user_or_deleted(const std::string& name);
   [[nodiscard]] Account& user(const std::string& name);
   [[nodiscard]] ConversationId conversation(const std::string& name, UserId self = {});

@@ -6,6 +6,7 @@
 #include "core/base/keys.h"
 #include "sim/spec/accounts.h"
 #include "sim/spec/external_services.h"
+#include "sim/spec/guests.h"
 #include "sim/spec/sending.h"
 
 namespace chasqui::sim::spec {
@@ -169,6 +170,8 @@ bool Testbed::upload_attachments(const Request& request) {
     const std::size_t node = dice_.roll(1, cluster_.count());
     const testing::Login sender = credentials_of(*request.login);
     is_stored &= cluster_.call(node, sender, UploadCall{request.conversation, upload_bytes}).code == 0;
+    require(!is_stored || may_write_in(state_, sender.user, request.conversation),
+            "a confined guest uploads outside their conversations");
     cluster_.give_blob(node, file.hash());
     is_stored &= cluster_.call(node, sender, KeepCall{request.conversation, file.hash(), upload_bytes}).code == 0;
     require(cluster_.now().wall.ms < state_.now_ms + 1'000, "an upload gets no response");
@@ -205,6 +208,7 @@ Response Testbed::connect(Login& login) {
   login.is_connected = response.error.code() == client::OK;
   if (state_.trace)
     state_.trace(absl::StrCat(state_.name_of({login.user, login.id}), " connects to node ", client.node));
+  login.was_confined = is_confined(state_, login.user);
   if (login.is_connected) sessions_[{login.user, login.id}] = {client};
   cluster_.run_for(milliseconds(1));
   return response;
@@ -315,7 +319,8 @@ Deliveries Testbed::finish_step() {
   for (auto next = sessions_.begin(); next != sessions_.end();) {
     auto& [id, session] = *next++;
     const Login& login = state_.accounts.at(id.first).logins.at(id.second);
-    if (is_usable(state_, login) && !login.is_link && !lacks_totp(state_, login, false)) {
+    const bool is_current = is_usable(state_, login) && login.was_confined == is_confined(state_, login.user);
+    if (is_current && !login.is_link && !lacks_totp(state_, login, false)) {
       require(!cluster_.closed(session.client), "the session of a valid login is closed");
       require(!gaps_.contains({session.client.node, shard_of(id.first, cluster_.shards())}),
               "a node does not notice that it has missed an update");
@@ -323,8 +328,7 @@ Deliveries Testbed::finish_step() {
       session.updates.check_step(state_, state_.accounts.at(id.first), is_lossy);
       continue;
     }
-    require(cluster_.closed(session.client) || (!login.is_out && !has_expired(state_, login)),
-            "a session outlives its login");
+    require(cluster_.closed(session.client) || is_current, "a session outlives its login");
     disconnect(id);
   }
   gaps_.clear();

@@ -115,6 +115,7 @@ inline constexpr std::pair<std::string_view, std::string_view> value_table[] = {
     {".ticket", "<ticket>|~wrong"},
     {".subject", "<subject>| <subject>|~ "},
     {"EmbeddedLoginRequest.external_id", "customer 1|customer 1|customer 1|customer 2"},
+    {"FindGuestRequest.external_id", "customer 1|customer 2"},
     {"Attributes.external_id", "<subject>|<subject> |~<long>"},
     {".external_id", "<subject>|~ "},
     {".user_name", "<person>| <person>|~ |~<long>"},
@@ -152,7 +153,8 @@ inline constexpr std::pair<std::string_view, std::string_view> value_table[] = {
     {".generic_text", "Psst"},
 
     // Administration.
-    {".scopes", "messages:read|messages:write|groups|profiles|embed|scim|admin|~files|~hook"},
+    {".confine", "-|-|1"},
+    {".scopes", "messages:read|messages:write|groups|profiles|embed|guests|scim|admin|~files|~hook"},
     {"WebhookRequest.url",
      "https://hooks.example/ok| "
      "https://hooks.example/ok|https://hooks.example/down|https://hooks.example/gone|~ftp://hooks.example"},

@@ -91,6 +91,7 @@ Task<> describe_devices(Call& call, const StoredAccount& account, Account& out) 
     if (!row.hook_conversation().empty()) device.set_hook_conversation(row.hook_conversation());
     if (row.has_issuer()) describe_device_issuer(account, row, *device.mutable_issuer());
     if (shard::is_link(row)) device.set_link_expires_ms(row.link_expires_ms());
+    if (shard::has_scope(row, shard::embed_scope)) out.set_is_confined(shard::is_confined(account.row));
     if (!shard::ends_with_issuer(row)) continue;
     if (authorities.have_ended(row.issuer())) device.set_has_ended(true);
     if (!device.has_ended() && shard::has_scope(row, shard::admin_scope)) out.set_has_admin_token(true);

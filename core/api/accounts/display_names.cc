@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "core/api/handlers.h"
 #include "core/base/bounds.h"
 #include "core/base/check.h"
@@ -11,17 +12,22 @@
 
 namespace chasqui::api {
 
-std::string provider_name_in(const ExternalResponse& claims) {
+absl::StatusOr<std::string> fit_display_name(const std::string& sent) {
   std::string name;
   std::uint64_t points = 0;
-  for (const char byte : gateway::without_blanks_around(claims.name())) {
+  for (const char byte : gateway::without_blanks_around(sent)) {
     const bool begins_point = (static_cast<unsigned char>(byte) & 0xC0U) != 0x80U;
     if (begins_point && ++points > bounds::name_points_max) break;
-    name += byte;
+    name += absl::ascii_isspace(static_cast<unsigned char>(byte)) ? ' ' : byte;
   }
   client::SetProfile profile;
   profile.set_name(std::move(name));
-  return gateway::tidy_profile(profile).ok() ? profile.name() : std::string();
+  if (absl::Status status = gateway::tidy_profile(profile); !status.ok()) return status;
+  return profile.name();
+}
+
+std::string provider_name_in(const ExternalResponse& claims) {
+  return fit_display_name(claims.name()).value_or("");
 }
 
 Task<> follow_provider_name(Call& call, SignOn sign_on, const ExternalResponse& claims) {

@@ -6,9 +6,13 @@
 
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "core/api/identity/identities.h"
 
 namespace chasqui::api {
+
+// A name from another system, cut to the limit, and with spaces for its tabs and line breaks.
+[[nodiscard]] absl::StatusOr<std::string> fit_display_name(const std::string& sent);
 
 // Returns the provider's name as a display name, or an empty string if it is not a valid one.
 [[nodiscard]] std::string provider_name_in(const ExternalResponse& claims);

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/api/chat/events.h"
+#include "core/api/guests/applications.h"
 #include "core/api/handlers.h"
 #include "core/api/identity/scim_accounts.h"
 #include "core/api/issuers.h"
@@ -37,6 +38,7 @@ Task<> issue_token(Call& call, AccountEdit& edit, const std::string& name, Token
   }
   if (!response.has_id())
     co_await call.fail(client::FAILED_PRECONDITION, "the token was revoked while it was being created");
+  if (shard::has_scope(edit->add_token(), shard::embed_scope)) response.set_is_confined(shard::is_confined(bot.row));
   response.set_token(absl::StrCat(bot.id.value(), ".", response.id(), ".", absl::BytesToHexString(secret)));
 }
 
@@ -60,15 +62,26 @@ Task<> create_token(Call& call, const CreateTokenRequest& request, Token& respon
   const std::set<std::string> scopes(request.scopes().begin(), request.scopes().end());
   if (scopes.empty() || !std::ranges::all_of(scopes, is_scope)) {
     co_await call.invalid(
-        "scopes must list one or more of messages:read, messages:write, groups, files, profiles, embed, scim and "
+        "scopes must list one or more of messages:read, messages:write, groups, files, profiles, embed, guests, scim "
+        "and "
         "admin");
   }
   if (scopes.contains(std::string(shard::scim_scope))) co_await require_scim_level(call);
+  if (scopes.contains(std::string(shard::guests_scope))) co_await require_guest_level(call);
+  const bool embeds = scopes.contains(std::string(shard::embed_scope));
+  if (request.confine() && !embeds) co_await call.invalid("only an application can be confined: add the embed scope");
   const StoredAccount bot = co_await resolve_user(call, request.user());
-  AccountEdit edit(call, bot, "token.create", absl::StrJoin(scopes, " "));
+  state::ApplicationMode mode = state::MODE_UNSET;
+  if (embeds) {
+    const state::ApplicationMode least = co_await mode_for_embed_token(call, bot, request.confine());
+    mode = least;
+  }
+  AccountEdit edit(call, bot, "token.create",
+                   absl::StrJoin(scopes, " ") + (mode == state::MODE_CONFINED ? " (confined)" : ""));
+  edit->set_least_mode(mode);
   edit->mutable_add_token()->mutable_scopes()->Add(scopes.begin(), scopes.end());
   // An older node would not end this token with its issuer.
-  if (shard::has_scope(edit->add_token(), shard::embed_scope) && call.context.level < levels::organizations)
+  if (embeds && call.context.level < levels::organizations)
     co_await call.fail(client::UNAVAILABLE, shard::no_embedding_yet);
   if (shard::ends_with_issuer(edit->add_token()) && bot.id != call.caller.id &&
       edit->actor().authorities_size() >= authorities_max) {

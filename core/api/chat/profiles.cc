@@ -15,6 +15,7 @@ namespace chasqui::api {
 
 Task<> get_me(Call& call, const Empty&, Account& response) {
   describe_account(call.caller, response);
+  if (shard::is_embedded(call.caller.row)) response.set_is_confined(bool{call.confined_to});
   const std::int64_t expiry_ms = shard::login_expiry_ms(call.token, call.policy().max_login_age_s);
   if (expiry_ms != 0) response.set_login_expires_ms(expiry_ms);
   if (shard::lacks_totp(call.token, call.caller.row, call.policy(), call.caller.row.security().is_admin()))
@@ -42,6 +43,7 @@ Task<> get_profile(Call& call, const UserRequest& request, Profile& response) {
   response.set_id(user.value());
   response.set_handle(profile.handle());
   response.set_is_bot(profile.is_bot());
+  if (profile.is_guest()) response.set_is_guest(true);
   if (profile.is_suspended()) response.set_is_suspended(true);
   response.set_conversation(ConversationId::direct(user, call.caller.id).str());
   if (!profile.name().empty()) response.set_name(profile.name());

@@ -1,9 +1,7 @@
-// The routes for single sign-on, SCIM and embedded accounts. core/api/routes.h explains the columns.
+// The routes for single sign-on and SCIM. core/api/routes.h explains the columns.
 #pragma once
 
 #define CHASQUI_IDENTITY_ROUTES(X)                                                                                     \
-  X(log_in_embedded, "POST", "/v1/embedded/logins", Embed, EmbeddedLoginRequest, EmbeddedLogin, 201,                   \
-    "Create or find a user by your application's ID, and get a short-lived login")                                     \
   X(begin_identity_link, "POST", "/v1/me/identity", Person, BeginIdentityLinkRequest, IdentityLink, 200,               \
     "Begin to link your single sign-on identity")                                                                      \
   X(confirm_identity_link, "POST", "/v1/me/identity/confirm", Person, ConfirmIdentityLinkRequest, Empty, 204,          \

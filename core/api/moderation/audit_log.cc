@@ -26,6 +26,7 @@ namespace {
 constexpr std::string_view audit_actions[] = {"account.delete",
                                               "account.register",
                                               "backup.restore",
+                                              "bot.confinement",
                                               "bot.create",
                                               "bot.skip_events",
                                               "cluster.recover",

@@ -60,8 +60,9 @@ Task<> add_preview(Call& call, const PushNews& news, PushMessage::Chat& chat) {
   // A stranger can choose any display name.
   const bool is_request = chat.kind() == PushMessage::REQUEST || news.is_join_request;
   if (const client::Profile& sender = results[0].frame.profile(); results[0].ok())
-    chat.set_sender(is_request || sender.name().empty() ? "@" + sender.handle()
-                                                        : excerpt(sender.name(), push_name_bytes_max));
+    chat.set_sender(is_request || sender.name().empty()
+                        ? "@" + sender.handle()
+                        : excerpt(sender.name(), push_name_bytes_max) + (sender.is_guest() ? " (guest)" : ""));
   if (!news.group_title.empty()) chat.set_title(excerpt(news.group_title, push_name_bytes_max));
   if (is_request || event.expires_ms() != 0) co_return;
   if (event.edited_by() == 0) preview_payload(event, chat);

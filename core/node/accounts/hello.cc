@@ -33,20 +33,20 @@ const char* epoch_conflict(const client::Hello& hello, HistoryEpoch epoch) {
 
 }  // namespace
 
-void Sessions::hello(Now now, Shard& shard, const RequestPtr& request, Outputs& out, bool is_issuer_checked) {
-  const auto again = [this, &shard, request, is_issuer_checked](Now then, Outputs& more) {
-    hello(then, shard, request, more, is_issuer_checked);
+void Sessions::hello(Now now, Shard& shard, const RequestPtr& request, Outputs& out, IssuerCheck issuer) {
+  const auto again = [this, &shard, request, issuer](Now then, Outputs& more) {
+    hello(then, shard, request, more, issuer);
   };
   if (!node_.fresh(now, shard, request->asker, again, out)) return;
   const RaftTerm term = shard.replica.term();
   const bool asked = node_.read(
       {RangeRead::row(keys::device(shard.id, request->user, request->device)),
        RangeRead::row(keys::account(shard.id, request->user))},
-      [this, &shard, request, term, is_issuer_checked](Now then, ReadDone& done, Outputs& more) {
+      [this, &shard, request, term, issuer](Now then, ReadDone& done, Outputs& more) {
         if (!shard.led() || shard.replica.term() != term) {
           return node_.respond(then, request->asker, moved_from(router_, shard.id), more);
         }
-        hello_checked(then, shard, request, done, is_issuer_checked, more);
+        hello_checked(then, shard, request, done, issuer, more);
       },
       out);
   if (!asked) return node_.refuse(now, request->asker, client::UNAVAILABLE, too_many_reads, out, 500);
@@ -56,17 +56,17 @@ void Sessions::hello(Now now, Shard& shard, const RequestPtr& request, Outputs& 
 // Hello then starts over, because the device may be revoked while the other shards respond.
 void Sessions::check_issuer(Now now, Shard& shard, const RequestPtr& request, const state::Device& device,
                             Outputs& out) {
-  const auto again = [this, &shard, request](Now then, Outputs& more) {
+  const auto again = [this, &shard, request](Now then, bool is_confined, Outputs& more) {
     if (!shard.led()) return node_.respond(then, request->asker, moved_from(router_, shard.id), more);
-    hello(then, shard, request, more, true);
+    hello(then, shard, request, more, is_confined ? IssuerCheck::Confined : IssuerCheck::Open);
   };
   requests::with_authorities(node_, now, request->asker, device.issuer().authorities(), shard::token_ended(device),
                              again, out);
 }
 
 // `rows` has the device and the account.
-void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, const ReadDone& rows,
-                             bool is_issuer_checked, Outputs& out) {
+void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, const ReadDone& rows, IssuerCheck issuer,
+                             Outputs& out) {
   const auto row = parsed_or_empty<state::Device>(rows, 0);
   gateway::Registry& registry = shard.leading->registry;
   const client::Hello& hello = request->frame.hello();
@@ -84,7 +84,8 @@ void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, c
     refused->code = client::UNAUTHENTICATED;  // the code at which clients stop reconnecting
     return node_.respond(now, request->asker, as_refusal(*refused), out);
   }
-  if (shard::ends_with_issuer(row) && !is_issuer_checked) return check_issuer(now, shard, request, row, out);
+  if (shard::ends_with_issuer(row) && issuer == IssuerCheck::Pending)
+    return check_issuer(now, shard, request, row, out);
   if (const char* conflict = epoch_conflict(hello, shard.machine.history_epoch())) {
     return node_.refuse(now, request->asker, client::UNAUTHENTICATED, conflict, out);
   }
@@ -94,8 +95,8 @@ void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, c
   const bool stands = registry.add(entry, now, replaced);
   if (stands) tell_replaced(shard, replaced, out);
   // The gateway is told either way: of its own sessions it sees itself which one must end.
-  // It accepts all requests of a registered session until the response to Hello, so only that response registers a
-  // link.
+  // An older one accepts all requests of a registered session until the response to Hello, so only that response
+  // registers a link.
   if (!shard::is_link(row)) node_.respond(now, request->asker, SessionRegistered{}, out);
   if (!stands) return tell_replaced(shard, {entry}, out);
   // Its other sessions there, of the same user maybe, are not known here: since its link broke, as it seemed from here.
@@ -115,6 +116,13 @@ void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, c
   answer.set_server(config_.version);
   answer.set_is_link(shard::is_link(row));
   answer.set_account_kind(static_cast<std::uint32_t>(shard::account_kind(account)));
+  if (issuer == IssuerCheck::Confined) answer.set_confined_to(account.security().application());
+  if (shard::is_embedded(account) && node_.agreed_level() >= levels::guests) {  // An older gateway would pass it on.
+    state::Issuer shared;                                                       // by all logins of one token
+    shared.set_user(account.security().application());
+    *shared.mutable_authorities() = row.issuer().authorities();
+    answer.set_guest_issuer(shared.SerializeAsString());
+  }
   const std::int64_t expiry_ms = shard::login_expiry_ms(row, config_.accounts.max_login_age_s);
   if (expiry_ms != 0) answer.set_login_expires_in_ms(static_cast<std::uint64_t>(expiry_ms - now.wall.ms));
   requests::sync_since(node_, now, shard, request, since, Version(), std::move(answer), out);

@@ -31,6 +31,9 @@ class Shards;
 
 class Sessions {
  public:
+  // How far a Hello has got with the application behind a guest's login.
+  enum class IssuerCheck : std::uint8_t { Pending, Open, Confined };
+
   // `first_round`: a random number, so that what was told to another life of this node is not taken for ours.
   Sessions(NodeId self, const NodeConfig& config, Shards& shards, const router::Router& router,
            gateway::Gateway& gateway, const meta::Placement& placement, PeerOutbox& peers, Service& node,
@@ -47,7 +50,7 @@ class Sessions {
   // --- At the leader of a user's shard.
 
   // A Hello (hello.cc): is it that device? Then its session is registered, and told what has changed.
-  void hello(Now now, Shard& shard, const RequestPtr& request, Outputs& out, bool is_issuer_checked = false);
+  void hello(Now now, Shard& shard, const RequestPtr& request, Outputs& out, IssuerCheck issuer = IssuerCheck::Pending);
 
   void tell_push(Now now, Shard& shard, const peer::NotifyItem& item, Outputs& out);
   // One event for all users of a group who are led here: once for each node at which some of them are.
@@ -108,7 +111,7 @@ class Sessions {
     ConversationId conversation;
   };
 
-  void hello_checked(Now now, Shard& shard, const RequestPtr& request, const ReadDone& rows, bool is_issuer_checked,
+  void hello_checked(Now now, Shard& shard, const RequestPtr& request, const ReadDone& rows, IssuerCheck issuer,
                      Outputs& out);
   void check_issuer(Now now, Shard& shard, const RequestPtr& request, const state::Device& device, Outputs& out);
   void refuse_hello(Now now, const Shard& shard, const RequestPtr& request, Outputs& out);

@@ -60,7 +60,7 @@ bool may_see(const RangeResult* of_user, bool is_oneself) {
 // --------------------------------------------------------------------------------------------------- at the gateway
 
 // One ask for each shard that leads some of them; the answers are put together again.
-void Ephemeral::ask_watch(Now now, const gateway::Request& in, Outputs& out) {
+void Ephemeral::ask_watch(Now now, const gateway::Request& in, const std::vector<UserId>& hidden, Outputs& out) {
   const client::Watch& wanted = in.frame.watch();
   if (static_cast<std::uint64_t>(wanted.users_size()) > bounds::watched_max) {
     return gateway_.refuse(now, in.session, in.request_id, {client::INVALID_ARGUMENT, too_many_watched, 0, OutboxSeq()},
@@ -77,7 +77,7 @@ void Ephemeral::ask_watch(Now now, const gateway::Request& in, Outputs& out) {
   peer::GateQuery query;
   query.set_who(in.user.value());
   for (const UserId user : users) query.add_others(user.value());
-  const auto then = [this, in, users](Now later, Outcome& what, Outputs& more) {
+  const auto then = [this, in, users, hidden](Now later, Outcome& what, Outputs& more) {
     const auto* told = std::get_if<peer::GateAnswers>(&what);
     if (told == nullptr || static_cast<std::size_t>(told->answers_size()) != users.size()) {
       return gateway_.refuse(later, in.session, in.request_id, {client::UNAVAILABLE, not_led, 0, OutboxSeq()}, more);
@@ -85,7 +85,7 @@ void Ephemeral::ask_watch(Now now, const gateway::Request& in, Outputs& out) {
     std::vector<UserId> blocked;
     for (std::size_t i = 0; i < users.size(); ++i) {
       const bool is_blocked = told->answers(static_cast<int>(i)).stance() == state::BLOCKED;
-      if (is_blocked) {
+      if (is_blocked || std::ranges::count(hidden, users[i]) > 0) {
         blocked.push_back(users[i]);
       } else {
         gateway_.may_watch(in.session, users[i]);

@@ -38,7 +38,8 @@ class Ephemeral {
         node_(node) {}
 
   // Where the session is that watches, or whose person writes.
-  void ask_watch(Now now, const gateway::Request& request, Outputs& out);
+  // The `hidden` users appear like those who show their presence to nobody.
+  void ask_watch(Now now, const gateway::Request& request, const std::vector<UserId>& hidden, Outputs& out);
   void typing(Now now, const gateway::Request& request, Outputs& out);
   void take(Now now, NodeId from, const peer::EphemeralBatch& batch, Outputs& out);
 

@@ -27,8 +27,9 @@ const ConversationId& conversation_of(const FileCall& call) {
   return std::visit([](const auto& body) -> const ConversationId& { return body.conversation; }, call.body);
 }
 
-peer::FileQuery query_of(const FileCall& call) {
+peer::FileQuery query_of(const FileCall& call, UserId confined_to) {
   peer::FileQuery query;
+  query.set_confined_to(confined_to.value());
   query.set_conversation(conversation_of(call).str());
   if (const auto* upload = std::get_if<UploadCall>(&call.body)) {
     query.set_kind(peer::FileQuery::UPLOAD);
@@ -138,9 +139,9 @@ void Files::answered(Now now, CallId id, Outcome& what, Outputs& out) {
     const client::Code code = refusal->code == client::ABORTED ? client::UNAVAILABLE : refusal->code;
     return refuse(id, code, refusal->message, out, refusal->retry_after_ms);
   }
-  if (std::holds_alternative<DeviceProven>(what)) {
+  if (const auto* proven = std::get_if<DeviceProven>(&what)) {
     if (call->proof.signed_text.empty()) senders_.set_valid(call->proof, true);
-    return ask_conversation(now, id, out);
+    return ask_conversation(now, id, proven->confined_to, out);
   }
   const auto* granted = std::get_if<FileGranted>(&what);
   if (granted == nullptr) return refuse(id, client::INTERNAL, "another node sent an unexpected response", out);
@@ -156,7 +157,7 @@ void Files::answered(Now now, CallId id, Outcome& what, Outputs& out) {
 }
 
 // What has begun goes on, whatever its user has uploaded since: it was counted then.
-void Files::ask_conversation(Now now, CallId id, Outputs& out) {
+void Files::ask_conversation(Now now, CallId id, UserId confined_to, Outputs& out) {
   const FileCall& call = *calls_.find(id);
   const auto* upload = std::get_if<UploadCall>(&call.body);
   if (upload != nullptr && upload->size_bytes > 0) {
@@ -170,7 +171,7 @@ void Files::ask_conversation(Now now, CallId id, Outputs& out) {
     }
   }
   const ShardId shard = node_.router().of_conversation(conversation_of(call)).shard;
-  ask(now, id, shard, FileAsk{call.proof.user, query_of(call)}, out);
+  ask(now, id, shard, FileAsk{call.proof.user, query_of(call, confined_to)}, out);
 }
 
 void Files::answer(FileAnswer answer, Outputs& out) {
@@ -224,9 +225,9 @@ void Files::serve(Now now, Shard& shard, const Asker& asker, const FileAsk& ask,
       more.push_back(limit_reached(refusal->limit));
       return node_.refuse(later, asker, upload_code(*refusal), refusal->message, more, refusal->retry_after_ms);
     }
-    node_.respond(later, asker, granted, more);
+    requests::grant_upload(node_, later, asker, ask, tokens, granted, more);
   };
-  requests::with_member(node_, now, shard, asker, ask.user, *conversation, then, out);
+  requests::with_member(node_, now, shard, asker, ask, *conversation, then, out);
 }
 
 void Files::gather(Now now, Shard& shard, const Asker& asker, const FileAsk& ask, Outputs& out) {

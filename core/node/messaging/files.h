@@ -75,7 +75,7 @@ class Files {
 
   void ask(Now now, CallId call, ShardId shard, AskedOfShard what, Outputs& out);
   void answered(Now now, CallId call, Outcome& what, Outputs& out);
-  void ask_conversation(Now now, CallId call, Outputs& out);
+  void ask_conversation(Now now, CallId call, UserId confined_to, Outputs& out);
   void answer(FileAnswer answer, Outputs& out);
   void refuse(CallId call, client::Code code, std::string message, Outputs& out, std::uint32_t retry_after_ms = 0);
   // Counts the call against its address.

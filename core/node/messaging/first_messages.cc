@@ -187,9 +187,8 @@ void Sends::ask_gates(Now now, Shard& shard, const Gated::Key& key, Outputs& out
       send.set_heirs_checked_seq(shard.machine.header(conversation)->head());
       return ask_users(now, shard, key, users, out);
     }
-    if (counted_.take_repeat(send)) return ask_users(now, shard, key, added_by(send), out);
-    peer::GateQuery query;
-    query.set_adds(static_cast<std::uint32_t>(added_by(send).size()));
+    peer::GateQuery query;  // A repeated send is not counted, but the answer also says whether its sender is a guest.
+    if (!counted_.take_repeat(send)) query.set_adds(static_cast<std::uint32_t>(added_by(send).size()));
     return charge(now, shard, key, std::move(query), out);
   }
   CHASQUI_MARK("gate_asked");
@@ -320,7 +319,10 @@ void Sends::group_answered(Now now, Shard& shard, const Gated::Key& key, Outputs
     return charge(now, shard, key, std::move(query), out);
   }
   for (const auto& [user, answer] : gated.answers) {
-    if (answer.may_add()) continue;
+    // A guest can only invite those to whom a direct message would be a request.
+    const bool is_request = gated.sender_kind == AccountKind::Embedded && !answer.is_contact() &&
+                            is_stranger_to(node_.policy(), gated.sender_kind, account_kind_from(answer.kind()));
+    if (answer.may_add() && !is_request) continue;
     send.add_not_added(user.value());
     if (answer.may_invite()) send.add_invitations(user.value());
   }

@@ -28,6 +28,7 @@ peer::GateAnswer answer_from(const ReadDone& done, std::size_t at, RaftIndex as_
   if (account && account->security().is_suspended()) answer.set_status(log::ACCOUNT_SUSPENDED);
   const bool is_blocked = answer.stance() == state::BLOCKED;
   const bool is_contact = answer.stance() == state::ACCEPTED || (entry && entry->opened());
+  answer.set_is_contact(is_contact);
   answer.set_may_invite(account && !is_blocked);
   if (gate && now.ms < gate->declined_until_ms() && !is_contact) answer.set_may_invite(false);
   const bool by_setting = account && (account->adds() == static_cast<std::uint32_t>(client::EVERYONE) ||

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/api/guests/confinement.h"
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
@@ -71,6 +72,16 @@ void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out)
   }
   auto proceed = [this, &shard, request, sent = std::move(sent)](Now then, log::Command& ready, Outputs& more) mutable {
     if (!shard.led()) return node_.respond(then, sent.asker, moved_from(router_, shard.id), more);
+    if (request->confined_to && !api::confinement::may_write({request->user, request->confined_to}, &request->frame,
+                                                             shard.machine.header(sent.conversation))) {
+      // A new leader may not have applied the message with which the other member began the conversation.
+      const auto again = [this, &shard, request](Now later, Outputs& last) { this->send(later, shard, request, last); };
+      if (!node_.fresh(then, shard, sent.asker, again, more)) return;
+      ready.mutable_send()->set_refused(client::PERMISSION_DENIED);
+      ready.mutable_send()->clear_payload();
+      ready.mutable_send()->clear_change();
+      sent.is_confined = true;
+    }
     if (!takes_turn(then, shard, sent.conversation, *request, more)) return;
     if (ready.send().mentions_everyone()) limit_everyone(then, shard, sent.conversation, *ready.mutable_send());
     send_gated(then, shard, std::move(ready), std::move(sent), request->deadline, more);
@@ -149,11 +160,13 @@ Proposer Sends::sender_of(Shard& shard, Sent sent) {
           refusal->message = sent.content_fault;
           if (sent.shows_fault) refusal->details.clear();  // SEND_REJECTED would make clients hide the message
         }
-        if (refusal->code == client::NOT_FOUND && sent.is_to_deleted) {
-          shard::Refused deleted = shard::recipient_deleted();
-          refusal->message = std::move(deleted.message);
-          refusal->details = std::move(deleted.details);
-        }
+        const auto explain = [refusal](shard::Refused why) {
+          if (refusal->code != why.code) return;
+          refusal->message = std::move(why.message);
+          refusal->details = std::move(why.details);
+        };
+        if (sent.is_to_deleted) explain(shard::recipient_deleted());
+        if (sent.is_confined) explain(api::confinement::denial());
         out.push_back(Note{NoteKind::CommandRefused, shard.id, {}, static_cast<std::uint64_t>(refusal->code), 0});
       }
       return node_.respond(now, sent.asker, std::move(*why_not), out);

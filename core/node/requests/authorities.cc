@@ -9,10 +9,10 @@
 namespace chasqui::requests {
 
 void with_authorities(Service& node, Now now, const Asker& asker, AuthorityList unchecked, const shard::Refused& ended,
-                      const std::function<void(Now, Outputs&)>& then, Outputs& out) {
-  if (unchecked.empty()) return then(now, out);
-  const state::Authority authority = *unchecked.rbegin();
-  unchecked.RemoveLast();
+                      const std::function<void(Now, bool is_confined, Outputs&)>& then, Outputs& out) {
+  if (unchecked.empty()) return then(now, false, out);
+  const state::Authority authority = unchecked[0];
+  unchecked.DeleteSubrange(0, 1);
   const UserId user(authority.user());
   const ShardId shard = node.router().of_user(user).shard;
   peer::ApiQuery query;
@@ -24,6 +24,7 @@ void with_authorities(Service& node, Now now, const Asker& asker, AuthorityList 
     state::Account account;
     if (found->rows().empty() || !account.ParseFromString(found->rows(0).value()) || !shard::holds(authority, account))
       return node.respond(later, asker, as_refusal(ended), more);
+    if (unchecked.empty()) return then(later, shard::is_confined(account), more);
     with_authorities(node, later, asker, unchecked, ended, then, more);
   };
   node.ask_shard(now, shard, now.mono + limit_ms(node.limits().deadline_ms_max), {std::move(query), next}, out);

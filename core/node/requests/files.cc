@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/guests/confinement.h"
 #include "core/base/digest.h"
 #include "core/base/keys.h"
 #include "core/node/requests/requests.h"
@@ -55,28 +56,50 @@ void prove_device(Service& node, Now now, Shard& shard, const Asker& asker, cons
           return node.respond(then, asker, as_refusal(*refused), more);
         }
         if (!shard::ends_with_issuer(*device)) return node.respond(then, asker, DeviceProven{}, more);
-        const auto proven = [&node, asker](Now later, Outputs& last) {
-          node.respond(later, asker, DeviceProven{}, last);
+        const auto proven = [&node, asker, application = UserId(account.security().application())](
+                                Now later, bool is_confined, Outputs& last) {
+          node.respond(later, asker, DeviceProven{is_confined ? application : UserId()}, last);
         };
         with_authorities(node, then, asker, device->issuer().authorities(), shard::token_ended(*device), proven, more);
       },
       out);
 }
 
-void with_member(Service& node, Now now, Shard& shard, const Asker& asker, UserId user,
+void with_member(Service& node, Now now, Shard& shard, const Asker& asker, const FileAsk& ask,
                  const ConversationId& conversation, std::function<void(Now, Outputs&)> then, Outputs& out) {
-  if (!conversation.is_group()) {
-    if (conversation.has_direct_member(user)) return then(now, out);
+  const api::confinement::Guest uploader{ask.user, UserId(ask.query.confined_to())};
+  if (!conversation.may_have_member(ask.user))
     return node.refuse(now, asker, client::PERMISSION_DENIED, not_a_member, out);
-  }
+  if (!conversation.is_group() && !uploader.application) return then(now, out);
   node.read_fresh(
-      now, shard, asker, {RangeRead::row(keys::group(shard.id, conversation))},
-      [&node, asker, user, then = std::move(then)](Now later, ReadDone& done, Outputs& more) {
-        const auto group = parsed<state::Group>(done, 0);
-        if (group && shard::find_member(*group, user) != nullptr) return then(later, more);
-        node.refuse(later, asker, client::PERMISSION_DENIED, not_a_member, more);
+      now, shard, asker,
+      {RangeRead::row(keys::group(shard.id, conversation)), RangeRead::row(keys::header(shard.id, conversation))},
+      [&node, asker, uploader, conversation, then = std::move(then)](Now later, ReadDone& done, Outputs& more) {
+        const auto group = parsed_or_empty<state::Group>(done, 0);
+        if (conversation.is_group() && shard::find_member(group, uploader.user) == nullptr)
+          return node.refuse(later, asker, client::PERMISSION_DENIED, not_a_member, more);
+        const auto header = parsed_or_empty<state::Header>(done, 1);
+        if (uploader.application &&
+            !api::confinement::may_write(uploader, api::confinement::Upload{conversation}, &header))
+          return node.respond(later, asker, as_refusal(api::confinement::denial()), more);
+        then(later, more);
       },
       out);
+}
+
+void grant_upload(Service& node, Now now, const Asker& asker, const FileAsk& ask, std::uint64_t size_mib,
+                  const FileGranted& granted, Outputs& out) {
+  const UserId application(ask.query.confined_to());
+  if (!application) return node.respond(now, asker, granted, out);
+  peer::ApiQuery query;
+  query.set_user(application.value());
+  query.mutable_quota()->set_guest(ask.user.value());
+  query.mutable_quota()->set_upload_mib(size_mib);
+  const auto respond = [&node, asker, granted](Now then, Outcome& outcome, Outputs& more) {
+    node.respond(then, asker, std::holds_alternative<CommandTaken>(outcome) ? granted : outcome, more);
+  };
+  node.ask_shard(now, node.router().of_user(application).shard, now.mono + limit_ms(node.limits().deadline_ms_max),
+                 {std::move(query), respond}, out);
 }
 
 void with_blob(Service& node, Now now, Shard& shard, const FileAsk& ask, std::function<void(Now, Outputs&)> then,
@@ -122,7 +145,9 @@ void find_file(Service& node, Now now, Shard& shard, const Asker& asker, const F
         if (!blob || !is_there) return node.refuse(then, asker, client::NOT_FOUND, no_such_file, more);
         const FileGranted file{blob->size_bytes(), blob->direct_id()};
         if (!uses_grant) return node.respond(then, asker, file, more);
-        const auto granted = [&node, asker, file](Now later, Outputs& last) { node.respond(later, asker, file, last); };
+        const auto granted = [&node, asker, file](Now later, bool, Outputs& last) {
+          node.respond(later, asker, file, last);
+        };
         with_authorities(node, then, asker, grant.authorities(), {client::PERMISSION_DENIED, not_a_member, {}}, granted,
                          more);
       },

@@ -46,6 +46,7 @@ void tell_profile(Service& node, Now now, Shard& shard, const RequestPtr& reques
         profile.set_user(user.value());
         profile.set_handle(account->handle());
         profile.set_is_bot(account->security().is_bot());
+        profile.set_is_guest(shard::is_embedded(*account));
         profile.set_is_suspended(account->security().is_suspended());
         if (user == request->user || shard::shows_profile(*account, parsed_or_empty<state::Index>(done, 1))) {
           profile.set_name(account->name());

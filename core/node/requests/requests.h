@@ -22,18 +22,22 @@ void sync_since(Service& node, Now now, Shard& shard, const RequestPtr& request,
                 std::optional<client::HelloAnswer> hello, Outputs& out);
 
 // Calls `then` once all of `unchecked` have been found to hold, each at the leader of its user's shard. Otherwise the
-// asker gets `ended`, or UNAVAILABLE.
+// asker gets `ended`, or UNAVAILABLE. `is_confined` is about the last one, which for a guest's login is its
+// application.
 using AuthorityList = google::protobuf::RepeatedPtrField<state::Authority>;
 void with_authorities(Service& node, Now now, const Asker& asker, AuthorityList unchecked, const shard::Refused& ended,
-                      const std::function<void(Now, Outputs&)>& then, Outputs& out);
+                      const std::function<void(Now, bool is_confined, Outputs&)>& then, Outputs& out);
 
 // Of HTTP calls.
 void owner_of(Service& node, Now now, Shard& shard, const Asker& asker, const std::string& handle, Outputs& out);
 void credential_of(Service& node, Now now, Shard& shard, const Asker& asker, UserId user, Outputs& out);
 void prove_device(Service& node, Now now, Shard& shard, const Asker& asker, const DeviceProof& proof, Outputs& out);
 // Calls `then` if the user is a member of that conversation now; else the asker hears that they are not.
-void with_member(Service& node, Now now, Shard& shard, const Asker& asker, UserId user,
+void with_member(Service& node, Now now, Shard& shard, const Asker& asker, const FileAsk& ask,
                  const ConversationId& conversation, std::function<void(Now, Outputs&)> then, Outputs& out);
+// Responds with `granted`, unless the upload exceeds a quota of its user's confined application.
+void grant_upload(Service& node, Now now, const Asker& asker, const FileAsk& ask, std::uint64_t size_mib,
+                  const FileGranted& granted, Outputs& out);
 // Calls `then` once the row of the file that `ask` names is cached, or the shard is no longer led here.
 void with_blob(Service& node, Now now, Shard& shard, const FileAsk& ask, std::function<void(Now, Outputs&)> then,
                Outputs& out);

@@ -120,7 +120,7 @@ Effects add_device(const ShardView& view, const log::AddDevice& command) {
   drop_dead_links(view, user, account, effects);
   const int devices_max = static_cast<int>(CHASQUI_FEW(Limits{}.devices_max));
   if (account.devices_size() >= devices_max && command.has_embedded())
-    evict_embedded_login(view, user, account, effects);
+    evict_embedded_login(view, command, account, effects);
   if (account.devices_size() >= devices_max && view.level() >= levels::administration &&
       command.expired_before_ms() != 0) {
     const auto login_ms = [&](std::uint32_t id) { return login_time_ms(*view.device(user, DeviceId(id))); };

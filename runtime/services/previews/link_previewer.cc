@@ -35,6 +35,7 @@ absl::Status check_preview_user_agent(const std::string& user_agent) {
 struct LinkPreviewer::Fetch {
   outbound::Clock::time_point deadline;
   Done done;
+  bool is_for_guest = false;
   api::LinkPreview preview;
 
   [[nodiscard]] bool has_page() const { return preview.has_title(); }
@@ -46,7 +47,7 @@ LinkPreviewer::LinkPreviewer(outbound::SenderConfig config, std::string user_age
       http_(std::move(config)),
       worker_(1, kPreviewsInProgressMax) {}
 
-void LinkPreviewer::fetch(const std::string& link, const Done& done) {
+void LinkPreviewer::fetch(const std::string& link, const Done& done, bool is_for_guest) {
   auto url = outbound::resolve_link(link);
   if (!url.ok()) return done(url.status());
   if (++in_progress_ > kPreviewsInProgressMax) {
@@ -54,14 +55,15 @@ void LinkPreviewer::fetch(const std::string& link, const Done& done) {
     return done(absl::ResourceExhaustedError(absl::StrCat("the server is already fetching ", kPreviewsInProgressMax,
                                                           " link previews: try again in a few seconds")));
   }
-  const auto fetch = std::make_shared<Fetch>(Fetch{outbound::Clock::now() + timeout_, done, {}});
+  const auto fetch = std::make_shared<Fetch>(Fetch{outbound::Clock::now() + timeout_, done, is_for_guest, {}});
   fetch->preview.set_url(std::string(absl::StripAsciiWhitespace(link)));
   download(fetch, *std::move(url), 0);
 }
 
 void LinkPreviewer::download(const std::shared_ptr<Fetch>& fetch, std::string url, int redirects) {
   // The guard permits plain HTTP only for exempt origins, but most sites serve the same page over HTTPS.
-  if (url.starts_with("http:") && !http_.check_url(url).ok()) url = absl::StrCat("https", url.substr(url.find(':')));
+  if (url.starts_with("http:") && !http_.check_url(url, fetch->is_for_guest).ok())
+    url = absl::StrCat("https", url.substr(url.find(':')));
   outbound::Request request;
   request.url = url;
   request.user_agent = user_agent_;
@@ -70,6 +72,7 @@ void LinkPreviewer::download(const std::shared_ptr<Fetch>& fetch, std::string ur
   request.response_bytes_max = kPreviewDownloadBytesMax;
   request.timeout_ms = static_cast<std::uint32_t>(timeout_.count());
   request.deadline = fetch->deadline;
+  request.is_for_guest = fetch->is_for_guest;
   request.lane = outbound::Lane::Interactive;
   request.accepts_gzip = true;
   http_.send(std::move(request), [this, fetch, url, redirects](absl::StatusOr<outbound::Response> response) {

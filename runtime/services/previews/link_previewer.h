@@ -32,7 +32,7 @@ class LinkPreviewer {
 
   // Fails with INVALID_ARGUMENT if `link` is malformed, and with RESOURCE_EXHAUSTED if too many previews are in
   // progress. Every other failure is the same NOT_FOUND, so that it does not reveal which internal names exist.
-  void fetch(const std::string& link, const Done& done);
+  void fetch(const std::string& link, const Done& done, bool is_for_guest = false);
 
   void set_cluster_hosts(const std::vector<std::string>& host_ports) { http_.set_cluster_hosts(host_ports); }
 

@@ -30,6 +30,7 @@ std::uint32_t lifetime_s(const api::PushMessage& message) {
 struct PushSender::Attempt {
   api::ExternalRequest::Push push;
   Done done;
+  bool is_for_guest = false;
   std::string contact = {};   // The VAPID subject of the latest request.
   bool is_shortened = false;  // The service has refused the full push as too large.
 };
@@ -49,9 +50,9 @@ void PushSender::generate_key(const Done& done) {
   if (!is_queued) done(push_overload());
 }
 
-void PushSender::check(api::SetPushRequest subscription, const Done& done) {
-  const bool is_queued = worker_.submit([this, subscription = std::move(subscription), done] {
-    absl::Status status = http_.check_url(subscription.endpoint());
+void PushSender::check(api::SetPushRequest subscription, const Done& done, bool is_for_guest) {
+  const bool is_queued = worker_.submit([this, subscription = std::move(subscription), done, is_for_guest] {
+    absl::Status status = http_.check_url(subscription.endpoint(), is_for_guest);
     if (!status.ok()) return done(absl::InvalidArgumentError(absl::StrCat("endpoint: ", status.message())));
     status = outbound::parse_subscription_keys(subscription.keys().p256dh(), subscription.keys().auth()).status();
     status.Update(click_origin(subscription.origin(), origins_).status());
@@ -61,8 +62,8 @@ void PushSender::check(api::SetPushRequest subscription, const Done& done) {
   if (!is_queued) done(push_overload());
 }
 
-void PushSender::send(api::ExternalRequest::Push push, const Done& done) {
-  submit(std::make_shared<Attempt>(Attempt{std::move(push), done}));
+void PushSender::send(api::ExternalRequest::Push push, const Done& done, bool is_for_guest) {
+  submit(std::make_shared<Attempt>(Attempt{std::move(push), done, is_for_guest}));
 }
 
 void PushSender::submit(const std::shared_ptr<Attempt>& attempt) {
@@ -117,6 +118,7 @@ absl::StatusOr<outbound::Request> PushSender::build_request(Attempt& attempt) {
                      {"TTL", std::to_string(lifetime_s(push.message()))},
                      {"Urgency", "high"}};
   request.body = std::move(body);
+  request.is_for_guest = attempt.is_for_guest;
   request.lane = outbound::Lane::Push;
   return request;
 }

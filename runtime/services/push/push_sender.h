@@ -31,9 +31,9 @@ class PushSender {
   // Responds with a new VAPID key.
   void generate_key(const Done& done);
   // Fails with INVALID_ARGUMENT if the subscription is unusable. It contacts nobody.
-  void check(api::SetPushRequest subscription, const Done& done);
+  void check(api::SetPushRequest subscription, const Done& done, bool is_for_guest = false);
   // Never fails: ExternalResponse.push describes every outcome. After a 413, it sends a shorter push at once.
-  void send(api::ExternalRequest::Push push, const Done& done);
+  void send(api::ExternalRequest::Push push, const Done& done, bool is_for_guest = false);
 
   // Returns how often each outcome has occurred.
   [[nodiscard]] boost::json::object attempts() const;

@@ -1,4 +1,4 @@
-// The rules for bots: their tokens, their events and the users that they embed.
+// The rules for bots: their tokens and their events.
 #include <algorithm>
 #include <string>
 
@@ -18,18 +18,10 @@ Account& named_bot(Step& step, const std::string& name) {
   return bot;
 }
 
-std::vector<Login*> current_logins(Account& account) {
-  std::vector<Login*> logins;
-  for (auto& [id, login] : account.logins) {
-    if (!login.is_out) logins.push_back(&login);
-  }
-  return logins;
-}
-
 Login& issue_token(Step& step, Account& bot, const std::string& name, api::Token& expected) {
   (void)step.display_name(name);
   step.refuse_if(!bot.is_active(), client::FAILED_PRECONDITION);
-  step.refuse_if(current_logins(bot).size() == 10, client::FAILED_PRECONDITION);
+  step.refuse_if(bot.current_logins().size() == 10, client::FAILED_PRECONDITION);
   step.accept();
   Login& token = add_login(step.state, bot, name, "", {});
   token.issuer = issuer_of(step);
@@ -60,11 +52,16 @@ void http::create_bot(Step& step, const api::CreateBotRequest& request, api::Acc
 void http::create_token(Step& step, const api::CreateTokenRequest& request, api::Token& expected) {
   const std::set<std::string> scopes(request.scopes().begin(), request.scopes().end());
   step.refuse_if(scopes.empty() || scopes.contains("hook"), client::INVALID_ARGUMENT);
+  step.refuse_if(request.confine() && !scopes.contains("embed"), client::INVALID_ARGUMENT);
   step.assume(issuer_of(step).authorities.size() < 8);
   Account& bot = named_bot(step, request.user());
   Login& token = issue_token(step, bot, request.name(), expected);
   token.scopes = scopes;
-  step.audit("token.create", bot.handle(), absl::StrJoin(scopes, " "));
+  const bool is_new_application = scopes.contains("embed") && !bot.shown.has_is_confined();
+  const bool confines = request.confine() || (is_new_application && step.state.policy.confine_applications);
+  if (confines || is_new_application) bot.shown.set_is_confined(confines);
+  if (scopes.contains("embed")) expected.set_is_confined(bot.shown.is_confined());
+  step.audit("token.create", bot.handle(), absl::StrJoin(scopes, " ") + (confines ? " (confined)" : ""));
   if (bot.id != step.caller_id() || !token.is_privileged()) return;
   token.series = step.login->series;
   token.issuer.authorities = step.login->issuer.authorities;
@@ -147,34 +144,6 @@ void http::skip_events(Step& step, const api::SkipEventsRequest& request, api::E
   step.accept();
   chat.backlog.erase(chat.backlog.begin(), chat.backlog.upper_bound(seq));
   step.audit("bot.skip_events", bot.handle(), any_text);
-}
-
-void http::log_in_embedded(Step& step, const api::EmbeddedLoginRequest& request, api::EmbeddedLogin& expected) {
-  State& state = step.state;
-  const std::string name = step.display_name(request.name());
-  Account* user = state.find_account([&](const Account& one) {
-    return UserId(one.shown.application().id()) == step.caller_id() && one.external_id == request.external_id();
-  });
-  step.refuse_if(user != nullptr && !user->is_active(), client::PERMISSION_DENIED, Reason::SUSPENDED);
-  step.accept();
-  const api::EmbeddedLogin& actual = step.actual(expected);
-  if (user == nullptr) {
-    user = &add_account(state, actual.user(), actual.handle());
-    user->shown.mutable_application()->set_id(step.caller_id().value());
-    user->external_id = request.external_id();
-    step.log_access("account.register", *user, "embedded");
-  }
-  if (request.has_name()) set_name(*user, name);
-  if (const std::vector<Login*> logins = current_logins(*user); logins.size() == 10)
-    std::ranges::min(logins, {}, [&](const Login* one) { return one->expires_ms > state.now_ms; })->is_out = true;
-  Login& login = add_login(state, *user, step.caller().handle(), "", {});
-  login.issuer = issuer_of(step);
-  login.expires_ms = state.now_ms + std::int64_t{1'000} * request.expires_in_s();
-  step.log_access("login.embedded", *user);
-  expected.set_user(user->id.value());
-  expected.set_handle(user->handle());
-  expected.set_token(adopt_token(login, actual.token()));
-  expected.set_expires_in_s(static_cast<std::uint32_t>((expiry_ms(state, login) - state.now_ms) / 1'000));
 }
 
 }  // namespace chasqui::sim::spec

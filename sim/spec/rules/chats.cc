@@ -3,6 +3,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "sim/spec/guests.h"
 #include "sim/spec/reading.h"
 #include "sim/spec/rules/rules.h"
 #include "sim/spec/sending.h"
@@ -262,6 +263,7 @@ void http::unblock_user(Step& step, const api::ConversationRequest& request, api
 
 void frames::set_gate(Step& step, const client::ClientFrame& frame, client::ServerFrame& expected) {
   const UserId other(frame.set_gate().user());
+  step.stop_if_hidden(other);
   set_stance(step, other, frame.set_gate().gate());
   expected.mutable_gate_set()->set_user(other.value());
   expected.mutable_gate_set()->set_gate(

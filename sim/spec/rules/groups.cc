@@ -4,6 +4,7 @@
 #include "core/base/levels.h"
 
 #include "absl/strings/str_cat.h"
+#include "sim/spec/guests.h"
 #include "sim/spec/membership.h"
 #include "sim/spec/reading.h"
 #include "sim/spec/rules/rules.h"
@@ -37,6 +38,8 @@ void describe_link(const std::string& hash, const GroupGrantsModel::Link& link, 
 }
 
 client::GroupPreview preview_of(Step& step, const ConversationId& id, const std::string& secret) {
+  step.stop_if(!secret.empty() && is_confined(step.state, step.caller_id()), client::PERMISSION_DENIED,
+               Reason::CONFINED);
   const GroupModel* group = step.state.model.group(id);
   step.stop_if(group == nullptr, client::PERMISSION_DENIED);
   const UserId caller = step.caller_id();

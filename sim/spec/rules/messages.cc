@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "sim/spec/accounts.h"
+#include "sim/spec/guests.h"
 #include "sim/spec/notifications.h"
 #include "sim/spec/reading.h"
 #include "sim/spec/rules/rules.h"
@@ -215,6 +216,7 @@ void frames::watch(Step& step, const client::ClientFrame& frame, client::ServerF
     for (const auto& [id, chat] : step.caller().chats) {
       is_over = !is_over;
       if (!is_member(step.state, id, watched.id) || !is_member(step.state, id, step.caller_id())) continue;
+      if (!may_write_in(step.state, watched.id, id)) continue;
       client::Typing& typing =
           *step.state.due.frames[{step.caller_id(), step.login->id}].add_frames()->mutable_typing();
       typing.set_conversation(id.str());

@@ -4,6 +4,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "sim/spec/accounts.h"
+#include "sim/spec/guests.h"
 #include "sim/spec/notifications.h"
 #include "sim/spec/rules/rules.h"
 
@@ -22,6 +23,7 @@ void describe_profile(const Step& step, const Account& user, api::Profile& out) 
   out.set_id(user.id.value());
   out.set_handle(user.handle());
   out.set_is_bot(user.is_bot());
+  if (user.is_embedded()) out.set_is_guest(true);
   out.set_conversation(ConversationId::direct(user.id, step.caller_id()).str());
   if (!user.is_active()) out.set_is_suspended(true);
   if (user.shown.has_name() && shows_profile(step.state, user, step.caller_id())) out.set_name(user.shown.name());
@@ -32,6 +34,7 @@ void describe_profile(const Step& step, const Account& user, api::Profile& out) 
 void http::get_me(Step& step, const api::Empty&, api::Account& expected) {
   step.accept();
   describe_account(step.caller(), expected);
+  if (step.caller().is_embedded()) expected.set_is_confined(is_confined(step.state, step.caller_id()));
   if (const std::int64_t expires_ms = expiry_ms(step.state, *step.login)) expected.set_login_expires_ms(expires_ms);
   if (lacks_totp(step.state, *step.login, expected.is_admin())) expected.set_must_set_up_totp(true);
 }
@@ -60,6 +63,7 @@ void http::get_profile(Step& step, const api::UserRequest& request, api::Profile
 
 void frames::look_up(Step& step, const client::ClientFrame& frame, client::ServerFrame& expected) {
   const client::Lookup& lookup = frame.lookup();
+  step.assume(!is_confined(step.state, step.caller_id()) || lookup.handle().empty() != (lookup.user() == 0));
   step.stop_if(lookup.handle().empty() == (lookup.user() == 0), client::INVALID_ARGUMENT);
   const Account& user = step.user(lookup.user() == 0 ? lookup.handle() : absl::StrCat("id:", lookup.user()));
   step.accept();
@@ -67,6 +71,7 @@ void frames::look_up(Step& step, const client::ClientFrame& frame, client::Serve
   profile.set_user(user.id.value());
   profile.set_handle(user.handle());
   profile.set_is_bot(user.is_bot());
+  profile.set_is_guest(user.is_embedded());
   profile.set_is_suspended(!user.is_active());
   if (!shows_profile(step.state, user, step.caller_id())) return;
   profile.set_name(user.shown.name());

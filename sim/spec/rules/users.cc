@@ -114,7 +114,7 @@ void http::suspend_user(Step& step, const api::SuspendRequest& request, api::Emp
   Account& user = other_user(step, request.user());
   step.accept();
   step.audit("user.suspend", user.handle(), request.reason());
-  user.scim.owns_suspension = false;
+  user.scim.owns_suspension = user.is_suspended_by_application = false;
   user.webhook.Clear();
   set_suspended(step.state, user, true);
 }
@@ -124,6 +124,7 @@ void http::restore_user(Step& step, const api::UserRequest& request, api::Empty&
   step.refuse_if(user.scim.bot && !user.scim.attributes.active(), client::FAILED_PRECONDITION);
   step.accept();
   step.audit("user.restore", user.handle());
+  user.is_suspended_by_application = false;
   set_suspended(step.state, user, false);
 }
 

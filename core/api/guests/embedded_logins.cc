@@ -9,15 +9,16 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/access_log.h"
+#include "core/api/accounts/display_names.h"
 #include "core/api/commit.h"
 #include "core/api/entry_points.h"
+#include "core/api/guests/applications.h"
 #include "core/api/handlers.h"
 #include "core/api/handles.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
-#include "core/gateway/profile_content.h"
 #include "core/shard/access.h"
 #include "core/shard/embedded.h"
 
@@ -67,10 +68,17 @@ Task<StoredAccount> complete_embedded(Call& call, const std::string& hash, UserI
   co_return account;
 }
 
+Task<> charge_guest_sign_up(Call& call) {
+  Query query(shard_of(call.caller.id, call.shards()));
+  query.body.set_user(call.caller.id.value());
+  query.body.mutable_quota();
+  co_await call.ask(std::move(query));
+}
+
 // The record of a deleted account, or of one that a restore has lost, is replaced.
 Task<StoredAccount> find_or_create_embedded(Call& call, const std::string& external_id, const std::string& name) {
   constexpr int creations_max = 3;
-  const std::string hash = secret_hash(shard::big_endian_64(call.caller.id.value()) + external_id);
+  const std::string hash = embedded_id_hash(call, external_id);
   const std::string key = shard::hashed_record_key(call.shards(), Table::Embedded, hash);
   for (int creations = 0;; ++creations) {
     const std::string stored = co_await get_row(call, key);
@@ -84,6 +92,7 @@ Task<StoredAccount> find_or_create_embedded(Call& call, const std::string& exter
       if (account.id) co_return account;
     }
     if (creations == creations_max) co_await call.fail(client::UNAVAILABLE, "the account was not created: try again");
+    if (creations == 0 && shard::is_confined(call.caller.row)) co_await charge_guest_sign_up(call);
     co_await replace_embedded_record(call, key, stored, name);
   }
 }
@@ -92,15 +101,17 @@ Task<StoredAccount> find_or_create_embedded(Call& call, const std::string& exter
 
 Task<> log_in_embedded(Call& call, const EmbeddedLoginRequest& request, EmbeddedLogin& response) {
   CHASQUI_ASSERT(call.is_bot() && shard::has_scope(call.token, shard::embed_scope), "an application is a bot");
-  client::SetProfile profile;
-  profile.set_name(request.name());
-  const absl::Status name_status = gateway::tidy_profile(profile);
-  if (!name_status.ok()) co_await call.fail(name_status);
-  const StoredAccount account = co_await find_or_create_embedded(call, request.external_id(), profile.name());
+  const absl::StatusOr<std::string> name = fit_display_name(request.name());
+  if (!name.ok()) co_await call.fail(name.status());
+  const StoredAccount account = co_await find_or_create_embedded(call, request.external_id(), *name);
+  if (account.row.security().is_suspended_by_application()) {
+    co_await call.fail(shard::refused_for(client::ErrorDetails::SUSPENDED, client::PERMISSION_DENIED,
+                                          "this application has suspended the user: restore the user first"));
+  }
   if (account.row.security().is_suspended()) co_await call.fail(shard::account_suspended());
-  if (request.has_name() && profile.name() != account.row.name()) {
+  if (request.has_name() && *name != account.row.name()) {
     AccountEdit renaming(call, account.id);
-    renaming->set_set_name(profile.name());
+    renaming->set_set_name(*name);
     co_await call.ask(renaming.query);
   }
 
