@@ -62,7 +62,8 @@ set(page_parsers outbound/address_guard.cc outbound/url.cc services/previews/htm
 list(TRANSFORM page_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/)
 chasqui_fuzz(page SOURCES page_fuzz.cc ${page_parsers}
   DEPS core_base core_gateway absl::status absl::statusor absl::strings ICU::uc PkgConfig::CURL)
-set(api_parsers formats/encoding.cc formats/json_codec.cc json_api/request_parser.cc services/identity/scim.cc)
+set(api_parsers formats/encoding.cc formats/json_codec.cc json_api/request_parser.cc services/identity/scim.cc
+  services/identity/scim_group_parser.cc services/identity/scim_syntax.cc services/identity/scim_user_parser.cc)
 list(TRANSFORM api_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/)
 if(TARGET core_node AND TARGET core_testing)
   chasqui_fuzz(api SOURCES api_fuzz.cc ${api_parsers} ${hook_parsers} DEPS core_node core_testing Boost::json ZLIB::ZLIB RUNS 40)

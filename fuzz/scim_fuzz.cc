@@ -17,7 +17,8 @@ namespace {
 
 // Returns null if the request is refused.
 std::unique_ptr<api::Message> parse(api::Operation operation, const std::string& rest, const std::string& body) {
-  auto message = api::parse_request(api::route_of(operation), "/v1/scim/v2/Users" + rest, body);
+  const api::Route& route = api::route_of(operation);
+  auto message = api::parse_request(route, std::string(route.path.substr(0, route.path.find("/{"))) + rest, body);
   CHASQUI_ASSERT(gateway::is_utf8(std::string(message.status().message())), "an error can be written as JSON");
   if (!message.ok()) return nullptr;
   CHASQUI_ASSERT(gateway::is_utf8(boost::json::serialize(api::to_json(**message))), "every attribute is UTF-8");
@@ -30,7 +31,7 @@ std::unique_ptr<api::Message> parse_filter(const std::string& filter) {
 
 void check_filter(const std::string& filter) {
   const std::unique_ptr<api::Message> parsed = parse_filter(filter);
-  if (!parsed) return;
+  if (!parsed || !dynamic_cast<const api::ScimListRequest&>(*parsed).terms().empty()) return;
   std::string printed;
   for (const api::ScimAttributes& condition : dynamic_cast<const api::ScimListRequest&>(*parsed).conditions()) {
     const bool is_name = condition.has_user_name();
@@ -50,6 +51,9 @@ void run(const std::string& input) {
   (void)parse(api::Operation::create_scim_user, "", input);
   (void)parse(api::Operation::replace_scim_user, "/1", input);
   (void)parse(api::Operation::patch_scim_user, "/1", input);
+  (void)parse(api::Operation::list_scim_groups, "?filter=" + percent_encode(input), "");
+  (void)parse(api::Operation::create_scim_group, "", input);
+  (void)parse(api::Operation::patch_scim_group, "/1", input);
 }
 
 }  // namespace

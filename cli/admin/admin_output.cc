@@ -100,6 +100,7 @@ std::string group_automatic_cell(const json::object& group) {
   std::vector<std::string> rules;
   if (flag_at(group, "is_default")) rules.emplace_back("default");
   if (group.contains("claim_value")) rules.push_back("claim=" + string_at(group, "claim_value"));
+  if (group.contains("scim_client")) rules.push_back("scim=" + user_cell(group, "scim_client"));
   return rules.empty() ? "-" : absl::StrJoin(rules, ",");
 }
 
@@ -178,6 +179,10 @@ void print_account(const json::object& account, Table& table) {
     add_field(table, "SCIM client:", user_cell(*scim, "bot") + (flag_at(*scim, "is_active") ? "" : " (deactivated)"));
     add_field(table, "SCIM userName:", string_at(*scim, "user_name"));
     add_field(table, "SCIM externalId:", string_at(*scim, "external_id"));
+    const json::object waiting = object_or_empty(*scim, "waiting");
+    add_field(table, "Waiting name:", string_at(waiting, "name"));
+    add_field(table, "Waiting userName:", string_at(waiting, "user_name"));
+    add_field(table, "Waiting externalId:", string_at(waiting, "external_id"));
   }
   add_field(table, "Created:", time_cell(account, "created_ms"));
   if (account.contains("password_reset_ms")) {

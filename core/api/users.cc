@@ -174,12 +174,18 @@ Task<ConversationId> resolve_conversation(Call& call, const std::string& name, U
 }
 
 Task<std::vector<StoredAccount>> accounts_of(Call& call, const Listing& listing, bool are_handles) {
+  std::vector<UserId> users;
+  for (const auto& [name, value] : listing.rows)
+    users.emplace_back(are_handles ? decode<state::Handle>(value).user() : decode<records::Record>(value).user());
+  return find_accounts(call, std::move(users));
+}
+
+Task<std::vector<StoredAccount>> find_accounts(Call& call, std::vector<UserId> users) {
   std::vector<StoredAccount> accounts;
   std::vector<std::string> wanted;
-  for (const auto& [name, value] : listing.rows) {
-    accounts.emplace_back().id =
-        UserId(are_handles ? decode<state::Handle>(value).user() : decode<records::Record>(value).user());
-    wanted.push_back(account_key(call, accounts.back().id));
+  for (const UserId user : users) {
+    accounts.emplace_back().id = user;
+    wanted.push_back(account_key(call, user));
   }
   RowMap rows = co_await get_rows(call, wanted);
   for (std::size_t i = 0; i < accounts.size(); ++i) {

@@ -17,6 +17,7 @@ namespace chasqui::api {
 
 // The ID is 0 if there is no such account.
 Task<StoredAccount> find_account(Call& call, UserId user);
+Task<std::vector<StoredAccount>> find_accounts(Call& call, std::vector<UserId> users);
 using DeviceMap = std::map<std::uint32_t, state::Device>;
 Task<DeviceMap> get_devices(Call& call, const StoredAccount& account);
 

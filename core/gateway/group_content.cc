@@ -15,18 +15,6 @@ namespace {
 
 using client::GroupChange;
 
-absl::Status check_title(std::string_view title) {
-  const std::uint64_t points = points_in(title);
-  if (points == 0 || points > bounds::group_title_points_max) {
-    return absl::InvalidArgumentError(absl::StrCat("a group title must have 1 to ", bounds::group_title_points_max,
-                                                   " characters, but this one has ", points));
-  }
-  if (has_control(title) || !is_utf8(title)) {
-    return absl::InvalidArgumentError("a group title must be UTF-8 without control characters");
-  }
-  return absl::OkStatus();
-}
-
 absl::Status check_description(std::string_view text) {
   if (text.size() > bounds::group_description_bytes_max || text.find('\0') != std::string_view::npos ||
       !is_utf8(text)) {
@@ -91,6 +79,18 @@ absl::Status check_edit(const client::EditGroup& edit) {
 }
 
 }  // namespace
+
+absl::Status check_title(std::string_view title) {
+  const std::uint64_t points = points_in(title);
+  if (points == 0 || points > bounds::group_title_points_max) {
+    return absl::InvalidArgumentError(absl::StrCat("a group title must have 1 to ", bounds::group_title_points_max,
+                                                   " characters, but this one has ", points));
+  }
+  if (has_control(title) || !is_utf8(title)) {
+    return absl::InvalidArgumentError("a group title must be UTF-8 without control characters");
+  }
+  return absl::OkStatus();
+}
 
 absl::Status find_group_change(std::string_view bytes, log::Send& facts) {
   client::Payload payload;

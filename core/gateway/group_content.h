@@ -18,4 +18,6 @@ namespace chasqui::gateway {
 // it.
 [[nodiscard]] absl::Status check_group_change(const client::GroupChange& change);
 
+[[nodiscard]] absl::Status check_title(std::string_view title);
+
 }  // namespace chasqui::gateway

@@ -3,6 +3,7 @@
 
 #include "core/base/digest.h"
 #include "core/restore/steps.h"
+#include "core/shard/group_work.h"
 #include "core/shard/records.h"
 
 namespace chasqui::restore {
@@ -21,14 +22,27 @@ bool follows_latest(const keys::Parsed& key, const Plan& plan) {
          table == Reports || table == ResolvedReports || table == GroupRules;
 }
 
+// A SCIM client does not repeat its changes, so the restored conversation must follow the latest record by itself.
+void queue_scim_group(Editor& editor, const std::string& changed_key) {
+  const std::string prefix = shard::scim_group_key("");
+  if (!changed_key.starts_with(prefix)) return;
+  records::Record work;
+  work.set_marker(true);
+  editor.put(shard::scim_group_work_key(changed_key.substr(prefix.size())), shard::serialize(work));
+}
+
 }  // namespace
 
 void reapply_records(Editor& editor, const Plan& plan) {
   editor.state().for_each(false, [&](const keys::Parsed& key, const Row& row) {
-    if (follows_latest(key, plan) && !plan.latest->store.get(row.key)) editor.remove(row.key);
+    if (!follows_latest(key, plan) || plan.latest->store.get(row.key)) return;
+    queue_scim_group(editor, row.key);
+    editor.remove(row.key);
   });
   plan.latest->for_each(false, [&](const keys::Parsed& key, const Row& row) {
-    if (follows_latest(key, plan) && editor.state().store.get(row.key) != row.value) editor.put(row.key, row.value);
+    if (!follows_latest(key, plan) || editor.state().store.get(row.key) == row.value) return;
+    queue_scim_group(editor, row.key);
+    editor.put(row.key, row.value);
   });
 }
 

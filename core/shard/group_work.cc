@@ -24,6 +24,14 @@ std::string group_rules_key() {
   return record_key(ShardId(0), Table::GroupRules, "rules");
 }
 
+std::string scim_group_key(std::string_view group) {
+  return record_key(ShardId(0), Table::GroupRules, "scim/").append(group);
+}
+
+std::string scim_group_work_key(std::string_view group) {
+  return queue_prefix(ShardId(0), Job::ScimGroups).append(group);
+}
+
 std::string group_rules_marker_key(ShardId shard) {
   return record_key(shard, Table::GroupRules, "marker");
 }

@@ -35,6 +35,10 @@ enum class GroupWorkKind : char {
 // Every shard gets this marker before the first rule is stored. Without it, new accounts and logins cause no work.
 [[nodiscard]] std::string group_rules_marker_key(ShardId shard);
 
+// A group of a SCIM client, and the work that a change of it queues. Both are in shard 0.
+[[nodiscard]] std::string scim_group_key(std::string_view group);
+[[nodiscard]] std::string scim_group_work_key(std::string_view group);
+
 // The work that follows if an account's row changes from `before` to `after`. Null means that there is no account.
 [[nodiscard]] std::optional<GroupWorkKind> group_work_after(const ShardView& view, const state::Account* before,
                                                             const state::Account* after);

@@ -28,6 +28,7 @@ namespace chasqui::shard {
   X(DuePushes, Shard, find_due_pushes, )                                                                            \
   X(Push, Device, deliver_pushes, .finder = Job::DuePushes, .wakes_on_inattention = true)                           \
   X(GroupWork, User, do_group_work, .queue = {Table::GroupWork, "w"}, .level = levels::organizations)               \
+  X(ScimGroups, Shard, follow_scim_groups, .queue = {Table::Work, "scim/"}, .level = levels::scim_lifecycle)        \
   X(NameIndex, Shard, build_name_index, .level = levels::administration, .policy = &AccountPolicy::directory)
 
 enum class Job : std::uint8_t {

@@ -47,10 +47,10 @@ HttpResponse hook_response(const api::Accepted& accepted) {
   return response;
 }
 
-HttpResponse success_response(const api::Route& route, const api::Message& message) {
+HttpResponse success_response(const api::Route& route, std::string_view scim_target, const api::Message& message) {
   if (route.access == api::Access::Hook) return hook_response(dynamic_cast<const api::Accepted&>(message));
   if (route.status == 204) return {204, "", "", {}};
-  if (route.access == api::Access::Scim) return api::scim_response(route, message);
+  if (route.access == api::Access::Scim) return api::scim_response(route, scim_target, message);
   HttpResponse response{route.status, "application/json", boost::json::serialize(api::to_json(message)), {}};
   if (route.status == 303) response.fields.emplace_back("Location", dynamic_cast<const api::Redirect&>(message).url());
   return response;
@@ -79,8 +79,6 @@ HttpResponse ApiServer::response_without_route(const ApiRequest& request, std::s
     }
     allowed = "GET";
   }
-  if (request.target.starts_with(absl::StrCat(text(api::scim_path), "v2/Groups")))
-    return http_problem(404, "SCIM groups are not supported: turn off group provisioning, and use oidc.groups_claim");
   return allowed.empty() ? http_problem(404, "this path was not found") : method_not_allowed(allowed);
 }
 
@@ -118,6 +116,7 @@ std::optional<ApiCall> ApiServer::begin(CallId call, ApiRequest request, Respond
   input.token = token_of(*route, request);
   input.is_operator = request.is_operator;
   Pending pending{route, std::move(respond), reject(*route, request), {}};
+  if (route->access == api::Access::Scim) pending.scim_target = request.target;
   if (pending.rejection || request.unread_body_bytes > 0) {
     sodium_memzero(request.body.data(), request.body.size());
     input.part = ApiCall::Part::Headers;
@@ -143,7 +142,7 @@ void ApiServer::finish(const ApiAnswer& answer) {
   if (answer.code == 0 && pending.admit_body) return pending.admit_body();
   HttpResponse response = answer.code != 0    ? error_response(*pending.route, answer)
                           : pending.rejection ? *std::move(pending.rejection)
-                                              : success_response(*pending.route, *answer.response);
+                                              : success_response(*pending.route, pending.scim_target, *answer.response);
   if (pending.route->access == api::Access::Scim && response.status >= 400) response = api::as_scim_error(response);
   if (answer.code == 0 && pending.route->needs_token()) response.sender = HttpResponse::Sender::User;
   if (answer.is_to_stranger) response.sender = HttpResponse::Sender::Stranger;

@@ -39,6 +39,7 @@ class ApiServer {
     Respond respond;
     std::optional<HttpResponse> rejection;  // the response, if the node has no objection of its own
     std::function<void()> admit_body;
+    std::string scim_target = {};  // Its query selects the attributes of the response.
   };
 
   // `allowed` lists the methods of the path, if it has any.

@@ -139,7 +139,8 @@ class OpenApiBuilder {
                                            {"schema", schema_of(field)}});
     }
     if (route.access == Access::Scim) {
-      const json::object content = scim_content(route.method == "PATCH" ? "ScimPatch" : "ScimUser");
+      const json::object content =
+          scim_content(route.method == "PATCH" ? "ScimPatch" : route.response->GetDescriptor()->name());
       if (has_body(route)) operation["requestBody"] = json::object{{"required", true}, {"content", content}};
     } else if (static_cast<int>(parameters.size()) < type.field_count()) {
       json::object body = schema_of(type, route.path, false);

@@ -145,6 +145,12 @@ void set_name(Account& account, const std::string& name) {
   name.empty() ? account.shown.clear_name() : account.shown.set_name(name);
 }
 
+std::string name_in(const api::ScimAttributes& attributes) {
+  if (!attributes.display_name().empty()) return attributes.display_name();
+  return attributes.formatted_name().empty() ? trimmed(attributes.given_name() + " " + attributes.family_name())
+                                             : attributes.formatted_name();
+}
+
 void revoke_access(Account& account) {
   for (auto& [id, login] : account.logins) login.is_out = true;
   account.reset_link.expires_ms = 0;

@@ -30,11 +30,12 @@ const Account* heir_of(const State& state, const GroupModel& group) {
   return unfit.contains(heir) ? nullptr : &state.accounts.at(heir);
 }
 
-bool leave_for_lost_claim(State& state, const Account& user, const ConversationId& id) {
+bool leave_automatically(State& state, const Account& user, const ConversationId& id, UserId last_heir = {}) {
   const GroupModel& group = *state.model.group(id);
   if (!group.is_member(user.id)) return true;
   if (group.owner() == user.id) {
     const Account* heir = heir_of(state, group);
+    if (heir == nullptr && group.is_member(last_heir)) heir = &state.accounts.at(last_heir);
     audit_job(state, heir == nullptr ? "group.remove_failed" : "group.owner", id);
     if (heir == nullptr) return false;
     change_as_server(state, id, handover_to(heir->id));
@@ -114,8 +115,42 @@ void follow_claim(State& state, Account& user, const std::string& value) {
     const bool is_claimed = conversation.claim_value == value;
     if (is_claimed == user.claimed_groups.contains(id)) continue;
     if (is_claimed && join_automatically(state, user, id)) user.claimed_groups.insert(id);
-    if (!is_claimed && (conversation.claim_value.empty() || leave_for_lost_claim(state, user, id)))
+    if (!is_claimed && (conversation.claim_value.empty() || leave_automatically(state, user, id)))
       user.claimed_groups.erase(id);
+  }
+}
+
+void follow_scim_members(State& state, const ConversationId& id, const std::set<UserId>& wanted) {
+  ScimGroup& scim = state.conversations[id].scim;
+  const GroupModel& group = *state.model.group(id);
+  client::GroupChange addition;
+  bool has_joined = false;
+  for (const auto& [user, account] : state.accounts) {
+    const bool was_listed = std::ranges::count(scim.shown.members(), user.value()) > 0;
+    if ((scim.unsettled.erase(user) == 0 && was_listed == wanted.contains(user)) || account.is_deleted) continue;
+    if (!wanted.contains(user)) {
+      if (!leave_automatically(state, account, id, scim.bot)) scim.unsettled.insert(user);
+    } else if (group.size() > 0 && group.banned().contains(user)) {
+      audit_job(state, "group.add_failed", id);
+      scim.unsettled.insert(user);
+    } else if (group.size() > 0) {
+      has_joined = true;
+      if (!group.is_member(user)) addition.mutable_add()->add_users(user.value());
+    }
+  }
+  if (addition.has_add() && change_as(state, server_user, id, addition)) audit_job(state, "group.add", id);
+  if (has_joined && replace_suspended_owner(state, id) != nullptr) audit_job(state, "group.owner", id);
+  scim.shown.clear_members();
+  for (const UserId user : wanted) scim.shown.add_members(user.value());
+  scim.shown.set_modified_ms(state.now_ms);
+}
+
+void drop_from_scim_groups(Step& step, const Account& user) {
+  for (const auto& [id, conversation] : step.state.conversations) {
+    std::set<UserId> members = conversation.scim.members();
+    if (conversation.scim.bot != user.scim.bot || members.erase(user.id) == 0) continue;
+    step.audit("scim.group_update", id.hex(), conversation.scim.shown.display_name());
+    follow_scim_members(step.state, id, members);
   }
 }
 

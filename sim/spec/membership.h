@@ -19,6 +19,8 @@ const Account* replace_suspended_owner(State& state, const ConversationId& id);
 bool join_automatically(State& state, const Account& user, const ConversationId& id);
 void join_default_groups(State& state, const Account& user);
 void follow_claim(State& state, Account& user, const std::string& value);
+void follow_scim_members(State& state, const ConversationId& id, const std::set<UserId>& wanted);
+void drop_from_scim_groups(Step& step, const Account& user);
 // Follows a suspension, its end, or a deletion.
 void review_groups(State& state, const Account& user);
 

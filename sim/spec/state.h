@@ -93,6 +93,20 @@ struct Scim {
   bool is_deleted = false;
   bool owns_suspension = false;
   std::int64_t modified_ms = 0;
+  api::ScimAttributes leaver = {};  // The display name is the one that the account showed.
+  bool was_never_active = false;
+  std::int64_t returned_ms = 0;
+  std::optional<api::ScimAttributes> waiting = {};
+  bool waits_for_creation = false;
+};
+
+struct ScimGroup {
+  UserId bot;
+  api::ScimGroup shown;
+  bool is_unclaimed = false;
+  std::set<UserId> unsettled;  // who could not be added or removed
+
+  [[nodiscard]] std::set<UserId> members() const { return {shown.members().begin(), shown.members().end()}; }
 };
 
 // One user's private state of a conversation.
@@ -196,6 +210,7 @@ struct Conversation {
   std::vector<std::string> link_secrets;
   bool is_default = false;
   std::string claim_value;
+  ScimGroup scim;
 };
 
 struct Invitation {

@@ -178,6 +178,16 @@ std::string Values::credential(const std::string& variable, const Focus& focus) 
 std::string Values::record(const std::string& variable, const Focus& focus) {
   const Account& user = *focus.user;
   if (variable == "device") return absl::StrCat(user.logins.empty() ? 1 : any_of(dice_, user.logins).first);
+  if (variable == "provisioned") {
+    const Account* found =
+        state_.find_account([&](const Account& one) { return one.scim.bot && dice_.chance(500'000); });
+    return absl::StrCat((found != nullptr ? *found : user).id.value());
+  }
+  if (variable == "scim_group") {
+    const auto found = std::ranges::find_if(
+        state_.conversations, [&](const auto& one) { return one.second.scim.bot && dice_.chance(500'000); });
+    return (found != state_.conversations.end() ? found->first : focus.conversation).hex();
+  }
   if (variable == "report") return recent_of(dice_, state_.reports).id();
   if (variable == "invitation") return recent_of(dice_, state_.invitations).token;
   if (variable == "invitation_id") return recent_of(dice_, state_.invitations).shown.id();

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <utility>
 
+#include <algorithm>
 #include "absl/strings/ascii.h"
 #include "core/api/handlers.h"
 #include "core/base/bounds.h"
@@ -12,14 +13,19 @@
 
 namespace chasqui::api {
 
-absl::StatusOr<std::string> fit_display_name(const std::string& sent) {
-  std::string name;
-  std::uint64_t points = 0;
-  for (const char byte : gateway::without_blanks_around(sent)) {
+std::string first_characters(std::string_view utf8, std::uint64_t count) {
+  std::string kept;
+  for (const char byte : utf8) {
     const bool begins_point = (static_cast<unsigned char>(byte) & 0xC0U) != 0x80U;
-    if (begins_point && ++points > bounds::name_points_max) break;
-    name += absl::ascii_isspace(static_cast<unsigned char>(byte)) ? ' ' : byte;
+    if (begins_point && count-- == 0) break;
+    kept += byte;
   }
+  return kept;
+}
+
+absl::StatusOr<std::string> fit_display_name(const std::string& sent) {
+  std::string name = first_characters(gateway::without_blanks_around(sent), bounds::name_points_max);
+  std::ranges::replace_if(name, absl::ascii_isspace, ' ');
   client::SetProfile profile;
   profile.set_name(std::move(name));
   if (absl::Status status = gateway::tidy_profile(profile); !status.ok()) return status;

@@ -11,6 +11,7 @@
 
 namespace chasqui::api {
 
+[[nodiscard]] std::string first_characters(std::string_view utf8, std::uint64_t count);
 // A name from another system, cut to the limit, and with spaces for its tabs and line breaks.
 [[nodiscard]] absl::StatusOr<std::string> fit_display_name(const std::string& sent);
 

@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/groups/managed_groups.h"
+#include "core/api/groups/scim_group_records.h"
 #include "core/api/handlers.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
@@ -37,6 +38,11 @@ void describe_managed_group(const ManagedGroupRow& group, const records::GroupRu
   if (rule != rules.rules().end() && !rule->claim_value().empty()) out.set_claim_value(rule->claim_value());
 }
 
+Task<> name_scim_client(Call& call, ConversationId id, ManagedGroup& out) {
+  const StoredScimGroup known = co_await read_scim_group(call, id);
+  if (known.client()) out.mutable_scim_client()->set_id(known.client().value());
+}
+
 Task<> check_group_owner(Call& call, ManagedGroup& group) {
   const StoredAccount owner = co_await find_account(call, UserId(group.owner().id()));
   group.set_needs_owner(!owner.id || owner.row.security().is_suspended());
@@ -45,7 +51,7 @@ Task<> check_group_owner(Call& call, ManagedGroup& group) {
 bool is_listed_group(const ListGroupsRequest& request, const ManagedGroup& group) {
   const std::string wanted = absl::AsciiStrToLower(std::string(gateway::without_blanks_around(request.q())));
   return absl::StrContains(absl::AsciiStrToLower(group.title()), wanted) &&
-         (!request.automatic() || group.is_default() || group.has_claim_value());
+         (!request.automatic() || group.is_default() || group.has_claim_value() || group.has_scim_client());
 }
 
 Task<> refuse_non_member(Call& call, const std::string& name, const char* fix) {
@@ -81,6 +87,7 @@ Task<> list_managed_groups(Call& call, const ListGroupsRequest& request, Managed
       if (!group.exists() || (member && shard::find_member(group.row, member) == nullptr)) continue;
       ManagedGroup item;
       describe_managed_group(group, rules, item);
+      co_await name_scim_client(call, id, item);
       if (!is_listed_group(request, item)) continue;
       if (std::cmp_equal(response.items_size(), request.limit())) co_return;
       co_await check_group_owner(call, item);
@@ -94,6 +101,7 @@ Task<> get_managed_group(Call& call, const ManagedGroupRequest& request, Managed
   const ManagedGroupRow group = co_await resolve_managed_group(call, request.conversation());
   const records::GroupRules rules = co_await read_group_rules(call);
   describe_managed_group(group, rules, response);
+  co_await name_scim_client(call, group.id, response);
   co_await check_group_owner(call, response);
   for (const state::Member& member : group.row.members()) {
     Member& listed = *response.add_members();

@@ -14,10 +14,10 @@
 #include "core/api/commit.h"
 #include "core/api/entry_points.h"
 #include "core/api/groups/automatic_groups.h"
+#include "core/api/groups/automatic_members.h"
 #include "core/api/groups/managed_groups.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
-#include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/shard/group.h"
 #include "core/shard/group_work.h"
@@ -46,42 +46,14 @@ std::vector<ConversationId> from_a_random_group(const Call& call, const GroupIds
   return order;
 }
 
-Task<> report_group_failure(Call& call, ConversationId group, const char* action, const std::string& detail) {
-  Query query(shard_of(group, call.shards()));
-  add_audit(call, query, action, group.hex(), detail);
-  co_await call.ask(std::move(query));
-}
-
 // ------------------------------------------------------------------------------------------------------------- joining
-
-// Returns whether the user is a member afterwards.
-Task<bool> join_automatically(Call& call, const StoredAccount& account, ConversationId id, const char* reason) {
-  const ManagedGroupRow group = co_await read_managed_group(call, id);
-  if (!group.exists()) co_return false;
-  ServerChange addition;
-  addition.action = "group.add";
-  addition.detail = absl::StrCat(account.row.handle(), " (", reason, ")");
-  addition.change.mutable_add()->add_users(account.id.value());
-  if (shard::find_member(group.row, account.id) == nullptr) {
-    std::string obstacle;
-    if (!group.has_room_for(1)) obstacle = absl::StrCat("the group is full at ", bounds::group_members_max, " members");
-    if (shard::is_banned(group.row, account.id)) obstacle = "the user is banned from the group";
-    if (!obstacle.empty()) {
-      co_await report_group_failure(call, id, "group.add_failed", absl::StrCat(addition.detail, ": ", obstacle));
-      co_return false;
-    }
-    co_await commit_server_change(call, id, addition);
-  }
-  co_await replace_suspended_owner(call, id);
-  co_return true;
-}
 
 Task<> join_as_new_account(Call& call, const StoredAccount& account, const GroupIds& groups, const char* reason) {
   const std::vector<ConversationId> order = from_a_random_group(call, groups);
   for (const ConversationId& id : order) {
     // A repeated attempt must not bring back a user who has joined and left in the meantime.
     const std::string former = co_await get_row(call, keys::former(shard_of(id, call.shards()), id, account.id));
-    if (former.empty()) co_await join_automatically(call, account, id, reason);
+    if (former.empty()) co_await join_automatically(call, std::span(&account, 1), id, reason);
   }
 }
 
@@ -95,26 +67,6 @@ Task<> join_default_groups(Call& call, const StoredAccount& account) {
 }
 
 // -------------------------------------------------------------------------------------------------------------- claims
-
-// Returns whether the user is out of the group afterwards.
-Task<bool> leave_for_lost_claim(Call& call, const StoredAccount& account, ConversationId id) {
-  const ManagedGroupRow group = co_await read_managed_group(call, id);
-  if (shard::find_member(group.row, account.id) == nullptr) co_return true;
-  ServerChange removal;
-  removal.action = "group.remove";
-  removal.detail = account.row.handle() + " no longer has the claim";
-  removal.change.mutable_remove()->set_user(account.id.value());
-  if (shard::owner_of(group.row) == account.id) {
-    const bool is_replaced = co_await replace_owner(call, group, removal.detail);
-    if (!is_replaced) {
-      co_await report_group_failure(call, id, "group.remove_failed",
-                                    removal.detail + ", but no other member can own the group");
-      co_return false;
-    }
-  }
-  co_await commit_server_change(call, id, removal);
-  co_return true;
-}
 
 // Only a difference from the user's claimed groups changes a membership. So a member who never had the claim stays,
 // and one who has left the group stays out.
@@ -136,12 +88,12 @@ Task<> follow_claims(Call& call, const StoredAccount& account, const records::Gr
   const std::vector<ConversationId> order = from_a_random_group(call, changed);
   for (const ConversationId& id : order) {
     if (wanted.contains(id)) {
-      const bool is_member = co_await join_automatically(call, account, id, "claim");
-      if (!is_member) continue;
+      const std::vector<UserId> joined = co_await join_automatically(call, std::span(&account, 1), id, "claim");
+      if (joined.empty()) continue;
       claimed.insert(id);
     } else {
       if (ruled.contains(id)) {
-        const bool has_left = co_await leave_for_lost_claim(call, account, id);
+        const bool has_left = co_await leave_automatically(call, account, id, "no longer has the claim");
         if (!has_left) continue;
       }
       claimed.erase(id);

@@ -61,7 +61,7 @@ Task<> commit_server_change(Call& call, ConversationId group, const ServerChange
   co_await call.fail(result.frame.error());
 }
 
-Task<bool> replace_owner(Call& call, const ManagedGroupRow& group, const std::string& reason) {
+Task<bool> replace_owner(Call& call, const ManagedGroupRow& group, const std::string& reason, UserId last_heir) {
   const std::vector<UserId> members = shard::member_users(group.row);
   std::vector<std::string> wanted;
   wanted.reserve(members.size());
@@ -74,8 +74,8 @@ Task<bool> replace_owner(Call& call, const ManagedGroupRow& group, const std::st
   }
   ServerChange handover;
   handover.departed = shard::owner_of(group.row);
-  const UserId heir = shard::successor(group.row, handover.departed, passed_over).value_or(UserId());
-  if (!heir) co_return false;
+  const UserId heir = shard::successor(group.row, handover.departed, passed_over).value_or(last_heir);
+  if (shard::find_member(group.row, heir) == nullptr) co_return false;
   handover.change.mutable_set_role()->set_user(heir.value());
   handover.change.mutable_set_role()->set_role(client::OWNER);
   handover.action = "group.owner";

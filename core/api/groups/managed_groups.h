@@ -37,8 +37,9 @@ struct ServerChange {
 // ABORTED. No rate limit applies.
 Task<> commit_server_change(Call& call, ConversationId group, const ServerChange& wanted);
 
-// Passes the group to the first member in the order of succession who may inherit it. Returns false if there is none.
-Task<bool> replace_owner(Call& call, const ManagedGroupRow& group, const std::string& reason);
+// Passes the group to the first member in the order of succession who may inherit it, or else to the member
+// `last_heir`. Returns false if there is neither.
+Task<bool> replace_owner(Call& call, const ManagedGroupRow& group, const std::string& reason, UserId last_heir = {});
 // Does that if the owner is suspended. A deleted owner's group passes on when that user leaves it.
 Task<> replace_suspended_owner(Call& call, ConversationId id);
 

@@ -36,17 +36,20 @@ ExternalResponse scim_as_claims(const state::Scim& scim) {
   ExternalResponse claims;
   claims.set_username(scim.user_name());
   claims.set_email(scim.email());
-  claims.set_name(!scim.display_name().empty()     ? scim.display_name()
-                  : !scim.formatted_name().empty() ? scim.formatted_name()
-                                                   : absl::StrCat(scim.given_name(), " ", scim.family_name()));
+  claims.set_name(scim_person_name(scim));
   return claims;
 }
 
 Task<> refuse_taken_scim_value(Call& call, const IdentityLookup& lookup, const state::Scim& wanted) {
   const bool is_name = lookup.identity == user_name_hash(UserId(wanted.bot()), wanted.user_name());
+  const bool has_left = is_name && lookup.holder.account.row.security().scim().is_inactive();
+  const std::string fix =
+      has_left ? ": if this is a successor, an administrator must run `chasqui admin user release-scim-name " +
+                     lookup.holder.account.row.handle() + "`"
+               : ": update that user, or choose another value";
   const std::string message =
       absl::StrCat(lookup.holder.account.row.handle(), " already has the ", is_name ? "userName " : "externalId ",
-                   is_name ? wanted.user_name() : wanted.external_id(), ": update that user, or choose another value");
+                   is_name ? wanted.user_name() : wanted.external_id(), fix);
   co_await call.fail(client::ALREADY_EXISTS, message);
 }
 
@@ -74,9 +77,33 @@ Task<std::vector<IdentityLookup>> look_up_new_account(Call& call, const state::S
 
 }  // namespace
 
-Task<> require_scim_level(Call& call) {
-  const bool is_known = call.context.level >= levels::organizations;
+Task<> require_scim_level(Call& call, std::uint32_t level) {
+  const bool is_known = call.context.level >= level;
   if (!is_known) co_await call.fail(client::UNAVAILABLE, shard::no_administration_yet);
+}
+
+Task<StoredAccount> resolve_scim_client(Call& call, const std::string& name) {
+  StoredAccount bot = co_await resolve_user(call, name);
+  if (!bot.row.security().is_bot())
+    co_await call.fail(client::FAILED_PRECONDITION, bot.row.handle() + " is not a bot: name the SCIM client's bot");
+  co_return bot;
+}
+
+state::Scim scim_attributes_in(state::Scim scim) {
+  scim.clear_modified_ms();
+  scim.clear_owns_suspension();
+  scim.clear_leaver();
+  scim.clear_was_never_active();
+  scim.clear_returned_ms();
+  scim.clear_waiting();
+  scim.clear_is_creation();
+  return scim;
+}
+
+std::string scim_person_name(const state::Scim& scim) {
+  if (!scim.display_name().empty()) return scim.display_name();
+  if (!scim.formatted_name().empty()) return scim.formatted_name();
+  return std::string(absl::StripAsciiWhitespace(absl::StrCat(scim.given_name(), " ", scim.family_name())));
 }
 
 std::string user_name_hash(UserId bot, const std::string& user_name) {
@@ -101,7 +128,9 @@ Task<bool> try_change_scim(Call& call, const SignOn& own, const state::Scim& wan
                            const std::string& note) {
   CHASQUI_ASSERT(own.account.id, "only an existing account is changed");
   const state::Scim& stored = own.account.row.security().scim();
-  if (wanted.SerializeAsString() == stored.SerializeAsString()) co_return true;
+  state::Scim compared = wanted;
+  if (!stored.has_leaver()) compared.clear_leaver();  // Without another change, the stored attributes say the same.
+  if (compared.SerializeAsString() == stored.SerializeAsString()) co_return true;
   const std::vector<std::string> hashes = scim_hashes(wanted);
   for (const std::string& hash : hashes) {
     if (has_scim_hash(own.account, hash)) continue;
@@ -159,6 +188,7 @@ Task<ScimCreation> try_create_scim(Call& call, const state::Scim& wanted) {
   security.set_is_suspended(wanted.is_inactive());
   *security.mutable_scim() = wanted;
   security.mutable_scim()->set_owns_suspension(wanted.is_inactive());
+  security.mutable_scim()->set_was_never_active(wanted.is_inactive() && call.context.level >= levels::scim_lifecycle);
   security.mutable_scim()->set_modified_ms(call.now().wall.ms);
   CHASQUI_ASSERT(shard::has_consistent_scim(security), "an inactive account begins suspended");
   if (!identity.empty()) index_account_grant(call, edit.query, own.user);
@@ -171,6 +201,23 @@ Task<ScimCreation> try_create_scim(Call& call, const state::Scim& wanted) {
   co_return creation;
 }
 
+Task<> link_external_id(Call& call, UserId user, const state::Scim& wanted) {
+  const std::vector<std::string> hashes = scim_hashes(wanted);
+  for (const std::string& hash : hashes) {
+    const SignOn holder = co_await find_by_scim_hash(call, hash);
+    if (!holder.user || holder.user == user) continue;
+    const char* attribute = hash == hashes.back() ? "externalId" : "userName";
+    co_await call.fail(client::ALREADY_EXISTS, absl::StrCat(holder.account.row.handle(), " already has this ",
+                                                            attribute, ": unassign that account first"));
+  }
+  if (call.policy().sso_issuer.empty()) co_return;
+  LinkIdentityRequest link;
+  link.set_user(absl::StrCat("id:", user.value()));
+  link.set_subject(wanted.external_id());
+  Empty ignored;
+  co_await link_identity(call, link, ignored);
+}
+
 Task<> give_up_scim_change(Call& call) {
   co_await call.fail(client::ABORTED, "other requests keep changing this user: try again");
 }
@@ -181,6 +228,10 @@ void describe_scim_assignment(const StoredAccount& account, ScimAssignment& out)
   if (!scim.user_name().empty()) out.set_user_name(scim.user_name());
   if (!scim.external_id().empty()) out.set_external_id(scim.external_id());
   out.set_is_active(!scim.is_inactive());
+  if (!scim.has_waiting()) return;
+  out.mutable_waiting()->set_name(scim_person_name(scim.waiting()));
+  out.mutable_waiting()->set_user_name(scim.waiting().user_name());
+  out.mutable_waiting()->set_external_id(scim.waiting().external_id());
 }
 
 }  // namespace chasqui::api

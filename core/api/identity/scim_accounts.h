@@ -9,13 +9,20 @@
 #include <string>
 
 #include "core/api/identity/identities.h"
+#include "core/base/levels.h"
 
 namespace chasqui::api {
 
 inline constexpr std::size_t scim_attribute_bytes_max = 255;
+inline constexpr std::uint32_t scim_page_max = 200;
 
 // Fails the call until the whole cluster knows SCIM. An older node would not end a SCIM token with its issuer.
-Task<> require_scim_level(Call& call);
+Task<> require_scim_level(Call& call, std::uint32_t level = levels::organizations);
+Task<StoredAccount> resolve_scim_client(Call& call, const std::string& name);
+
+// Only what the client has set.
+[[nodiscard]] state::Scim scim_attributes_in(state::Scim scim);
+[[nodiscard]] std::string scim_person_name(const state::Scim& scim);
 
 // The hashes under which these values are reserved. A userName ignores the case of ASCII letters.
 [[nodiscard]] std::string user_name_hash(UserId bot, const std::string& user_name);
@@ -36,6 +43,10 @@ struct ScimCreation {
 };
 // With single sign-on, the new account is linked to the identity whose subject is its externalId.
 Task<ScimCreation> try_create_scim(Call& call, const state::Scim& wanted);
+
+// For an administrator who gives an account another externalId. Fails the call if another account has one of the values
+// of `wanted`. With single sign-on, it then links that identity, under all rules of that route.
+Task<> link_external_id(Call& call, UserId user, const state::Scim& wanted);
 
 // Fails the call after the last attempt.
 Task<> give_up_scim_change(Call& call);

@@ -1,6 +1,5 @@
 // The routes by which an administrator gives an existing account to a SCIM client, or takes it away.
 #include "absl/strings/ascii.h"
-#include "absl/strings/str_cat.h"
 #include "core/api/handlers.h"
 #include "core/api/identity/scim_accounts.h"
 #include "core/shard/scim.h"
@@ -16,8 +15,7 @@ Task<SignOn> read_assigned_account(Call& call, UserId user) {
 
 }  // namespace
 
-// The identity is linked first, by the handler of that route, so all of its rules apply.
-Task<> assign_scim(Call& call, const AssignScimRequest& request, Empty& response) {
+Task<> assign_scim(Call& call, const AssignScimRequest& request, Empty&) {
   co_await require_scim_level(call);
   const std::string external_id(absl::StripAsciiWhitespace(request.external_id()));
   if (external_id.empty()) co_await call.invalid("external_id is empty: pass the person's ID at the provider");
@@ -25,28 +23,16 @@ Task<> assign_scim(Call& call, const AssignScimRequest& request, Empty& response
   const StoredAccount account = co_await resolve_user(call, request.user());
   const std::optional<shard::Refused> refused = shard::refuse_scim_account(account.row);
   if (refused) co_await call.fail(*refused);
-  const StoredAccount bot = co_await resolve_user(call, request.bot());
-  if (!bot.row.security().is_bot())
-    co_await call.fail(client::FAILED_PRECONDITION, bot.row.handle() + " is not a bot: name the SCIM client's bot");
+  const StoredAccount bot = co_await resolve_scim_client(call, request.bot());
   const std::string hash = external_id_hash(bot.id, external_id);
-  const SignOn holder = co_await find_by_scim_hash(call, hash);
-  if (holder.user && holder.user != account.id) {
-    co_await call.fail(client::ALREADY_EXISTS,
-                       holder.account.row.handle() + " already has this externalId: unassign that account first");
-  }
-  if (!call.policy().sso_issuer.empty()) {
-    LinkIdentityRequest link;
-    link.set_user(absl::StrCat("id:", account.id.value()));
-    link.set_subject(external_id);
-    co_await link_identity(call, link, response);
-  }
+  state::Scim wanted;
+  wanted.set_bot(bot.id.value());
+  wanted.set_external_id(external_id);
+  co_await link_external_id(call, account.id, wanted);
   const std::string note = " of " + bot.row.handle();
   for (int round = 0; round < identity_rounds_max; ++round) {
     const SignOn own = co_await read_assigned_account(call, account.id);
     if (has_scim_hash(own.account, hash)) co_return;
-    state::Scim wanted;
-    wanted.set_bot(bot.id.value());
-    wanted.set_external_id(external_id);
     wanted.set_is_inactive(own.account.row.security().scim().is_inactive());  // an assignment reactivates nobody
     const bool is_assigned = co_await try_change_scim(call, own, wanted, "scim.assign", note);
     if (is_assigned) co_return;

@@ -9,6 +9,7 @@ namespace chasqui::api {
 namespace {
 
 constexpr char scim_core_schema_id[] = "urn:ietf:params:scim:schemas:core:2.0:User";
+constexpr char scim_group_schema_id[] = "urn:ietf:params:scim:schemas:core:2.0:Group";
 constexpr char scim_own_schema_id[] = "urn:chasqui:scim:2.0:User";
 
 constexpr char scim_features[] = R"({
@@ -32,12 +33,21 @@ constexpr char scim_user_type[] = R"({
   "schemaExtensions": [{"schema": "urn:chasqui:scim:2.0:User", "required": false}],
   "meta": {"resourceType": "ResourceType"}})";
 
+constexpr char scim_group_type[] = R"({
+  "schemas": ["urn:ietf:params:scim:schemas:core:2.0:ResourceType"],
+  "id": "Group",
+  "name": "Group",
+  "endpoint": "/Groups",
+  "schema": "urn:ietf:params:scim:schemas:core:2.0:Group",
+  "meta": {"resourceType": "ResourceType"}})";
+
 struct ScimSchemaAttribute {
   const char* name = "";
   const char* type = "string";
   const char* mutability = "readWrite";
   bool is_key = false;
   bool is_list = false;
+  bool refers_to_user = false;
   std::string parts = {};  // the JSON of its sub-attributes
 };
 
@@ -47,6 +57,7 @@ std::string scim_attribute_list(std::initializer_list<ScimSchemaAttribute> attri
                     R"(","multiValued":)", one.is_list ? "true" : "false",
                     R"(,"caseExact":false,"returned":"default",)",
                     one.is_key ? R"("required":true,"uniqueness":"server")" : R"("required":false,"uniqueness":"none")",
+                    one.refers_to_user ? R"(,"referenceTypes":["User"])" : "",
                     one.parts.empty() ? "" : R"(,"subAttributes":)", one.parts, "}");
   };
   return absl::StrCat("[", absl::StrJoin(attributes, ",", append), "]");
@@ -68,6 +79,15 @@ std::string scim_core_schema() {
                                           {"active", "boolean"}}));
 }
 
+std::string scim_group_schema() {
+  const std::string member =
+      scim_attribute_list({{"value", "string", "immutable"},
+                           {.name = "$ref", .type = "reference", .mutability = "immutable", .refers_to_user = true}});
+  return scim_schema(scim_group_schema_id, "Group",
+                     scim_attribute_list({{.name = "displayName", .is_key = true},
+                                          {.name = "members", .type = "complex", .is_list = true, .parts = member}}));
+}
+
 std::string scim_own_schema() {
   return scim_schema(scim_own_schema_id, "ChasquiUser",
                      scim_attribute_list({{"handle", "string", "readOnly"}, {"suspended", "boolean", "readOnly"}}));
@@ -80,11 +100,11 @@ std::string scim_document_list(std::initializer_list<std::string> documents) {
 }
 
 std::string scim_type_list() {
-  return scim_document_list({scim_user_type});
+  return scim_document_list({scim_user_type, scim_group_type});
 }
 
 std::string scim_schema_list() {
-  return scim_document_list({scim_core_schema(), scim_own_schema()});
+  return scim_document_list({scim_core_schema(), scim_own_schema(), scim_group_schema()});
 }
 
 }  // namespace
@@ -100,8 +120,9 @@ Task<> list_scim_types(Call&, const Empty&, JsonObject& response) {
 }
 
 Task<> get_scim_type(Call& call, const ScimIdRequest& request, JsonObject& response) {
-  if (request.id() != "User") co_await call.fail(client::NOT_FOUND, "the only resource type is User");
-  response.set_text(scim_user_type);
+  if (request.id() == "User") response.set_text(scim_user_type);
+  if (request.id() == "Group") response.set_text(scim_group_type);
+  if (!response.has_text()) co_await call.fail(client::NOT_FOUND, "the only resource types are User and Group");
 }
 
 Task<> list_scim_schemas(Call&, const Empty&, JsonObject& response) {
@@ -110,10 +131,11 @@ Task<> list_scim_schemas(Call&, const Empty&, JsonObject& response) {
 }
 
 Task<> get_scim_schema(Call& call, const ScimIdRequest& request, JsonObject& response) {
-  const bool is_core = request.id() == scim_core_schema_id;
-  if (!is_core && request.id() != scim_own_schema_id)
+  if (request.id() == scim_core_schema_id) response.set_text(scim_core_schema());
+  if (request.id() == scim_own_schema_id) response.set_text(scim_own_schema());
+  if (request.id() == scim_group_schema_id) response.set_text(scim_group_schema());
+  if (!response.has_text())
     co_await call.fail(client::NOT_FOUND, "this schema is not supported: GET /Schemas lists the supported ones");
-  response.set_text(is_core ? scim_core_schema() : scim_own_schema());
 }
 
 }  // namespace chasqui::api

@@ -4,16 +4,17 @@
 #include <set>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/api/groups/scim_group_records.h"
 #include "core/api/handlers.h"
 #include "core/api/identity/scim_accounts.h"
+#include "core/api/identity/scim_returns.h"
 #include "core/base/check.h"
 
 namespace chasqui::api {
 namespace {
-
-constexpr std::uint32_t scim_page_users_max = 200;
 
 bool is_callers_scim_user(const Call& call, const StoredAccount& account) {
   const state::Scim& scim = account.row.security().scim();
@@ -90,13 +91,20 @@ const char* scim_action(const state::Scim& stored, const state::Scim& wanted) {
 }
 
 bool has_same_scim_attributes(const StoredAccount& account, const state::Scim& wanted) {
-  state::Scim stored = account.row.security().scim();
-  stored.clear_modified_ms();
-  stored.clear_owns_suspension();
-  return stored.SerializeAsString() == wanted.SerializeAsString();
+  return scim_attributes_in(account.row.security().scim()).SerializeAsString() == wanted.SerializeAsString();
 }
 
-// An account that was assigned to the client, or that the client has deleted, is found by its externalId alone.
+Task<bool> try_update_scim(Call& call, const SignOn& own, const state::Scim& wanted) {
+  const state::Scim& stored = own.account.row.security().scim();
+  CHASQUI_ASSERT(!needs_return_approval(call, stored, wanted),
+                 "a client alone cannot give an account to another person");
+  const state::Scim tracked = with_employment(call, stored, wanted);
+  const bool is_changed = co_await try_change_scim(call, own, tracked, scim_action(stored, wanted), "");
+  co_return is_changed;
+}
+
+// An account that was assigned to the client, or that the client has deactivated or deleted, is found by its externalId
+// alone.
 Task<UserId> provision_scim_user(Call& call, const state::Scim& wanted) {
   const std::string hash = wanted.external_id().empty() ? user_name_hash(call.caller.id, wanted.user_name())
                                                         : external_id_hash(call.caller.id, wanted.external_id());
@@ -105,9 +113,14 @@ Task<UserId> provision_scim_user(Call& call, const state::Scim& wanted) {
     const SignOn known = co_await find_by_scim_hash(call, hash);
     const state::Scim& stored = known.account.row.security().scim();
     if (attempted.contains(known.user) && has_same_scim_attributes(known.account, wanted)) co_return known.user;
-    if (known.user && stored.user_name().empty()) {
+    const bool returns = stored.is_inactive() && !wanted.is_inactive() && !wanted.external_id().empty();
+    if (returns && needs_return_approval(call, stored, wanted)) {
+      state::Scim waiting = wanted;
+      waiting.set_is_creation(true);
+      co_await hold_scim_return(call, known, waiting);
+    } else if (known.user && (returns || stored.user_name().empty())) {
       attempted.insert(known.user);
-      const bool is_changed = co_await try_change_scim(call, known, wanted, scim_action(stored, wanted), "");
+      const bool is_changed = co_await try_update_scim(call, known, wanted);
       if (is_changed) co_return known.user;
     } else {
       const ScimCreation creation = co_await try_create_scim(call, wanted);
@@ -125,7 +138,16 @@ std::string hash_of_scim_condition(const Call& call, const ScimAttributes& condi
 }
 
 Task<> find_scim_user(Call& call, const ScimListRequest& request, ScimUserPage& page) {
-  const SignOn found = co_await find_by_scim_hash(call, hash_of_scim_condition(call, request.conditions(0)));
+  std::uint64_t id = 0;
+  const bool is_by_id = request.conditions().empty();
+  if (is_by_id && (!absl::SimpleAtoi(request.terms(0).value(), &id) || !is_valid(UserId(id)))) co_return;
+  const std::string hash = is_by_id ? "" : hash_of_scim_condition(call, request.conditions(0));
+  Task<SignOn> lookup = is_by_id ? read_sign_on(call, UserId(id)) : find_by_scim_hash(call, hash);
+  const SignOn found = co_await lookup;
+  const auto matches = [&](const ScimTerm& term) {
+    return term.attribute() == ScimTerm::ID && term.value() == absl::StrCat(found.user.value());
+  };
+  if (!std::ranges::all_of(request.terms(), matches)) co_return;
   const auto holds = [&](const ScimAttributes& condition) {
     return has_scim_hash(found.account, hash_of_scim_condition(call, condition));
   };
@@ -139,7 +161,7 @@ Task<> find_scim_user(Call& call, const ScimListRequest& request, ScimUserPage& 
 Task<> page_scim_users(Call& call, const ScimListRequest& request, ScimUserPage& page) {
   constexpr std::uint32_t batch_rows = 4'096;
   const std::string prefix = shard::provisioned_key(ShardId(), call.caller.id, "");
-  const std::uint32_t count = std::min(request.count(), scim_page_users_max);
+  const std::uint32_t count = std::min(request.count(), scim_page_max);
   Listing wanted;
   const NameRange all;
   std::optional<std::string> start = std::string();
@@ -157,13 +179,58 @@ Task<> page_scim_users(Call& call, const ScimListRequest& request, ScimUserPage&
   }
 }
 
+state::Scim with_scim_update(state::Scim scim, const ScimUpdateRequest& request) {
+  for (const ScimEmailEdit& edit : request.email_edits()) {
+    if (absl::EqualsIgnoreCase(scim.email(), edit.from())) scim.set_email(edit.to());
+  }
+  return with_scim_attributes(std::move(scim), request.attributes());
+}
+
+Task<> update_scim_user(Call& call, UserId user, const ScimUpdateRequest& request) {
+  for (int round = 0; round < identity_rounds_max; ++round) {
+    const SignOn own = co_await read_sign_on(call, user);
+    if (!is_callers_scim_user(call, own.account)) co_await refuse_unknown_scim_user(call);
+    const state::Scim& stored = own.account.row.security().scim();
+    const state::Scim wanted = with_scim_update(stored, request);
+    co_await check_size(call, "emails.value", wanted.email(), scim_attribute_bytes_max);
+    if (needs_return_approval(call, stored, wanted)) {
+      // A retry that sets only `active` must not hide the earlier attributes from the administrator.
+      const state::Scim waiting = stored.has_waiting() ? with_scim_update(stored.waiting(), request) : wanted;
+      co_await hold_scim_return(call, own, waiting);
+      continue;
+    }
+    if (!stored.external_id().empty() && wanted.external_id() != stored.external_id()) {
+      const std::string message =
+          absl::StrCat("externalId is ", stored.external_id(),
+                       " and cannot change: send a permanent ID, or ask an administrator to assign the account again");
+      co_await call.fail(client::FAILED_PRECONDITION, message);
+    }
+    const bool is_changed = co_await try_update_scim(call, own, wanted);
+    if (is_changed) co_return;
+  }
+  co_await give_up_scim_change(call);
+}
+
+// A mistake in a provider's mapping must not let a leaver keep their access.
+Task<> deactivate_despite_refusal(Call& call, client::Error failure) {
+  const client::Code code = failure.code();
+  if (code == client::INVALID_ARGUMENT || code == client::FAILED_PRECONDITION || code == client::ALREADY_EXISTS) {
+    const UserId user = co_await parse_scim_id(call, static_cast<const ScimUpdateRequest&>(*call.input.request).id());
+    ScimUpdateRequest deactivation;
+    deactivation.mutable_attributes()->set_active(false);
+    co_await update_scim_user(call, user, deactivation);
+    failure.mutable_message()->append(" (only the deactivation was applied)");
+  }
+  co_await call.fail(failure);
+}
+
 }  // namespace
 
 Task<> list_scim_users(Call& call, const ScimListRequest& request, ScimUserPage& response) {
   response.set_start_index(std::max(request.startindex(), 1U));
   response.set_total(0);
-  return request.conditions().empty() ? page_scim_users(call, request, response)
-                                      : find_scim_user(call, request, response);
+  return request.conditions().empty() && request.terms().empty() ? page_scim_users(call, request, response)
+                                                                 : find_scim_user(call, request, response);
 }
 
 Task<> get_scim_user(Call& call, const ScimIdRequest& request, ScimUser& response) {
@@ -188,24 +255,11 @@ Task<> create_scim_user(Call& call, const ScimCreateRequest& request, ScimUser& 
 
 Task<> patch_scim_user(Call& call, const ScimUpdateRequest& request, ScimUser& response) {
   const UserId user = co_await parse_scim_id(call, request.id());
+  if (request.attributes().has_active() && !request.attributes().active()) call.recovery = deactivate_despite_refusal;
+  if (request.has_refusal()) co_await call.invalid(request.refusal());
   co_await check_scim_attributes(call, request.attributes());
-  for (int round = 0; round < identity_rounds_max; ++round) {
-    const SignOn own = co_await read_sign_on(call, user);
-    if (!is_callers_scim_user(call, own.account)) co_await refuse_unknown_scim_user(call);
-    const state::Scim& stored = own.account.row.security().scim();
-    const state::Scim wanted = with_scim_attributes(stored, request.attributes());
-    if (!stored.external_id().empty() && wanted.external_id() != stored.external_id()) {
-      const std::string message =
-          absl::StrCat("externalId is ", stored.external_id(),
-                       " and cannot change: send a permanent ID, or ask an administrator to assign the account again");
-      co_await call.fail(client::FAILED_PRECONDITION, message);
-    }
-    const bool is_changed = co_await try_change_scim(call, own, wanted, scim_action(stored, wanted), "");
-    if (!is_changed) continue;
-    co_await read_scim_user(call, user, response);
-    co_return;
-  }
-  co_await give_up_scim_change(call);
+  co_await update_scim_user(call, user, request);
+  co_await read_scim_user(call, user, response);
 }
 
 // The parser has already marked the attributes that the request omits as removed.
@@ -220,15 +274,16 @@ Task<> delete_scim_user(Call& call, const ScimIdRequest& request, Empty&) {
   for (int round = 0; round < identity_rounds_max; ++round) {
     const SignOn own = co_await read_sign_on(call, user);
     const state::Scim& stored = own.account.row.security().scim();
+    // This also completes a deletion that was interrupted.
+    if (stored.is_deleted() && UserId(stored.bot()) == call.caller.id)
+      co_await drop_from_scim_groups(call, call.caller.id, user);
     if (round > 0 && stored.is_deleted()) co_return;
     if (!is_callers_scim_user(call, own.account)) co_await refuse_unknown_scim_user(call);
-    state::Scim wanted;
-    wanted.set_bot(stored.bot());
-    wanted.set_external_id(stored.external_id());
-    wanted.set_is_inactive(true);
-    wanted.set_is_deleted(true);
+    const state::Scim wanted = deleted_scim(call, stored);
     const bool is_deleted = co_await try_change_scim(call, own, wanted, "scim.delete", "");
-    if (is_deleted) co_return;
+    if (!is_deleted) continue;
+    co_await drop_from_scim_groups(call, call.caller.id, user);
+    co_return;
   }
   co_await give_up_scim_change(call);
 }

@@ -1,6 +1,4 @@
 // Parses SCIM requests (RFC 7644) into the messages of proto/api.proto. docs/operating/scim.md lists what is supported.
-//
-// Every stored attribute has one value, so a POST, a PUT and all operations of a PATCH reduce to one ScimAttributes.
 #pragma once
 
 #include <string_view>

@@ -3,11 +3,16 @@
 #include <string>
 #include <utility>
 
+#include <algorithm>
+#include <vector>
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/time.h"
+#include "core/base/text.h"
 #include "proto/api.pb.h"
 #include "runtime/formats/encoding.h"
 #include "runtime/formats/json_codec.h"
+#include "runtime/services/identity/scim_syntax.h"
 
 namespace chasqui::api {
 namespace scim_writer {
@@ -31,7 +36,15 @@ std::string timestamp(std::int64_t time_ms) {
   return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMillis(time_ms), absl::UTCTimeZone());
 }
 
-json::object user_json(const ScimUser& user) {
+template <class Resource>
+json::object meta_json(const char* type, const Resource& resource) {
+  return json::object{{"resourceType", type},
+                      {"created", timestamp(resource.created_ms())},
+                      {"lastModified", timestamp(resource.modified_ms())},
+                      {"location", resource.location()}};
+}
+
+json::object resource_json(const ScimUser& user) {
   const ScimAttributes& attributes = user.attributes();
   json::object object = with_schema("urn:ietf:params:scim:schemas:core:2.0:User");
   object["schemas"].as_array().emplace_back(extension);
@@ -50,20 +63,71 @@ json::object user_json(const ScimUser& user) {
   }
   object["active"] = attributes.active();
   object[extension] = json::object{{"handle", user.handle()}, {"suspended", user.is_suspended()}};
-  object["meta"] = json::object{{"resourceType", "User"},
-                                {"created", timestamp(user.created_ms())},
-                                {"lastModified", timestamp(user.modified_ms())},
-                                {"location", user.location()}};
+  object["meta"] = meta_json("User", user);
   return object;
 }
 
-json::object page_json(const ScimUserPage& page) {
+json::object resource_json(const ScimGroup& group) {
+  json::object object = with_schema("urn:ietf:params:scim:schemas:core:2.0:Group");
+  object["id"] = group.id();
+  set_unless_empty(object, "externalId", group.external_id());
+  object["displayName"] = group.display_name();
+  const std::string users = group.location().substr(0, group.location().rfind("Groups/")) + "Users/";
+  json::array& members = object["members"].emplace_array();
+  for (const std::uint64_t user : group.members())
+    members.emplace_back(json::object{{"value", absl::StrCat(user)}, {"$ref", absl::StrCat(users, user)}});
+  object["meta"] = meta_json("Group", group);
+  return object;
+}
+
+// The query's `attributes` and `excludedAttributes`. They select whole attributes, also when they name a part of one.
+class Projection {
+ public:
+  explicit Projection(std::string_view target) {
+    for (const absl::string_view parameter : absl::StrSplit(text(target), absl::ByAnyChar("?&"))) {
+      const std::pair<std::string, std::string> pair = absl::StrSplit(parameter, absl::MaxSplits('=', 1));
+      const std::string name = scim_parser::normalized(pair.first);
+      if (name != "attributes" && name != "excludedattributes") continue;
+      const std::vector<std::string> paths =
+          absl::StrSplit(outbound::form_unescape(pair.second), ',', absl::SkipEmpty());
+      for (const std::string& path : paths)
+        (name == "attributes" ? wanted_ : excluded_).push_back(scim_parser::normalized(path));
+    }
+  }
+
+  [[nodiscard]] json::object of(json::object resource) const {
+    json::object shown;
+    for (auto& member : resource) {
+      if (shows(scim_parser::normalized(member.key()))) shown[member.key()] = std::move(member.value());
+    }
+    return shown;
+  }
+
+ private:
+  [[nodiscard]] bool shows(const std::string& name) const {
+    if (name == "id" || name == "schemas") return true;
+    const auto selects = [&name](const std::string& path) { return path.starts_with(name); };
+    return (wanted_.empty() || std::ranges::any_of(wanted_, selects)) && std::ranges::count(excluded_, name) == 0;
+  }
+
+  std::vector<std::string> wanted_;
+  std::vector<std::string> excluded_;
+};
+
+template <class Resource>
+void write_resource(const Resource& resource, const Projection& projection, HttpResponse& response) {
+  response.body = json::serialize(projection.of(resource_json(resource)));
+  if (response.status == 201) response.fields.emplace_back("Location", resource.location());
+}
+
+template <class Page>
+json::object page_json(const Page& page, const Projection& projection) {
   json::object object = with_schema("urn:ietf:params:scim:api:messages:2.0:ListResponse");
   object["totalResults"] = page.total();
   object["startIndex"] = page.start_index();
   object["itemsPerPage"] = page.items_size();
   json::array& resources = object["Resources"].emplace_array();
-  for (const ScimUser& user : page.items()) resources.emplace_back(user_json(user));
+  for (const auto& item : page.items()) resources.emplace_back(projection.of(resource_json(item)));
   return object;
 }
 
@@ -83,13 +147,17 @@ std::string take_error_type(const std::string& code, unsigned status, std::strin
 }  // namespace
 }  // namespace scim_writer
 
-HttpResponse scim_response(const Route& route, const Message& message) {
+HttpResponse scim_response(const Route& route, std::string_view target, const Message& message) {
   HttpResponse response{route.status, scim_media_type, "", {}};
+  const scim_writer::Projection projection(target);
   if (const auto* user = dynamic_cast<const ScimUser*>(&message)) {
-    response.body = boost::json::serialize(scim_writer::user_json(*user));
-    if (route.status == 201) response.fields.emplace_back("Location", user->location());
-  } else if (const auto* page = dynamic_cast<const ScimUserPage*>(&message)) {
-    response.body = boost::json::serialize(scim_writer::page_json(*page));
+    scim_writer::write_resource(*user, projection, response);
+  } else if (const auto* group = dynamic_cast<const ScimGroup*>(&message)) {
+    scim_writer::write_resource(*group, projection, response);
+  } else if (const auto* users = dynamic_cast<const ScimUserPage*>(&message)) {
+    response.body = boost::json::serialize(scim_writer::page_json(*users, projection));
+  } else if (const auto* groups = dynamic_cast<const ScimGroupPage*>(&message)) {
+    response.body = boost::json::serialize(scim_writer::page_json(*groups, projection));
   } else {
     response.body = boost::json::serialize(to_json(message));
   }

@@ -8,7 +8,8 @@
 
 namespace chasqui::api {
 
-[[nodiscard]] HttpResponse scim_response(const Route& route, const google::protobuf::Message& message);
+[[nodiscard]] HttpResponse scim_response(const Route& route, std::string_view target,
+                                         const google::protobuf::Message& message);
 // Rewrites the body of a response from problem.h, and keeps its status and its headers.
 [[nodiscard]] HttpResponse as_scim_error(HttpResponse response);
 

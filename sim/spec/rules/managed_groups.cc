@@ -21,6 +21,7 @@ void describe_managed(const State& state, const ConversationId& id, api::Managed
   out.set_member_count(static_cast<std::uint32_t>(group.size()));
   out.set_shows_history(group.permissions().history_to_newcomers());
   out.set_is_default(conversation.is_default);
+  if (conversation.scim.bot) out.mutable_scim_client()->set_id(conversation.scim.bot.value());
   if (!conversation.claim_value.empty()) out.set_claim_value(conversation.claim_value);
 }
 
@@ -39,7 +40,8 @@ void http::list_managed_groups(Step& step, const api::ListGroupsRequest& request
   for (const auto& [id, conversation] : step.state.conversations) {
     if (!id.is_group() || step.state.model.group(id)->size() == 0 || (member && !is_member(step.state, id, member)))
       continue;
-    if (request.automatic() && !conversation.is_default && conversation.claim_value.empty()) continue;
+    if (request.automatic() && !conversation.is_default && conversation.claim_value.empty() && !conversation.scim.bot)
+      continue;
     if (!absl::StrContains(absl::AsciiStrToLower(conversation.title), absl::AsciiStrToLower(trimmed(request.q()))))
       continue;
     api::ManagedGroup& item = *expected.add_items();

@@ -36,12 +36,6 @@ Attributes merged(Step& step, Attributes stored, const Attributes& sent) {
   return stored;
 }
 
-std::string name_in(const Attributes& attributes) {
-  if (!attributes.display_name().empty()) return attributes.display_name();
-  return attributes.formatted_name().empty() ? trimmed(attributes.given_name() + " " + attributes.family_name())
-                                             : attributes.formatted_name();
-}
-
 bool shares_identifier(const Attributes& one, const Attributes& other) {
   return (!one.user_name().empty() &&
           absl::AsciiStrToLower(one.user_name()) == absl::AsciiStrToLower(trimmed(other.user_name()))) ||
@@ -66,10 +60,42 @@ Account& provisioned_user(Step& step, const std::string& id) {
   return *user;
 }
 
+void note_person(const Attributes& attributes, Attributes& person) {
+  if (!name_in(attributes).empty()) person.set_display_name(name_in(attributes));
+  if (!attributes.given_name().empty()) person.set_given_name(attributes.given_name());
+  if (!attributes.family_name().empty()) person.set_family_name(attributes.family_name());
+  person.set_external_id(attributes.external_id());
+}
+
+bool may_be_successor(const State& state, const Scim& scim, const Attributes& wanted) {
+  const std::string& stored_id = scim.attributes.external_id();
+  if (!wanted.active() || scim.was_never_active || (wanted.external_id().empty() && !stored_id.empty())) return false;
+  if (scim.attributes.active())
+    return state.now_ms < scim.returned_ms + 600'000 && !stored_id.empty() && wanted.external_id() != stored_id;
+  // The order of the merges matters only if an attribute is known on both sides, and differs.
+  Attributes arrived = scim.leaver;
+  note_person(wanted, arrived);
+  Attributes left = arrived;
+  left.MergeFrom(scim.leaver);
+  return scim.waiting || !difference(left, arrived).empty();
+}
+
 void store_scim(State& state, Account& user, UserId bot, const Attributes& wanted) {
   if (!name_in(wanted).empty() && name_in(wanted) != name_in(user.scim.attributes)) set_name(user, name_in(wanted));
   const bool is_held_by_administrator = !user.is_active() && !user.scim.owns_suspension;
-  user.scim = {bot, wanted, false, !wanted.active() && !is_held_by_administrator, state.now_ms};
+  Scim& scim = user.scim;
+  if (wanted.active()) {
+    const bool returns = scim.bot && !scim.attributes.active() && !scim.was_never_active;
+    scim = {.bot = bot, .attributes = wanted, .returned_ms = returns ? state.now_ms : scim.returned_ms};
+  } else if (scim.attributes.active()) {
+    note_person(scim.attributes, scim.leaver);
+    note_person(wanted, scim.leaver);
+  }
+  scim.bot = bot;
+  scim.attributes = wanted;
+  scim.is_deleted = false;
+  scim.owns_suspension = !wanted.active() && !is_held_by_administrator;
+  scim.modified_ms = state.now_ms;
   set_suspended(state, user, !wanted.active() || is_held_by_administrator);
 }
 
@@ -84,8 +110,50 @@ void describe_scim_user(const Account& user, api::ScimUser& out) {
   if (out.attributes().user_name().empty()) out.mutable_attributes()->set_user_name(user.handle());
 }
 
+void deactivate(State& state, Account& user) {
+  Attributes inactive = user.scim.attributes;
+  inactive.set_active(false);
+  if (user.scim.attributes.active()) store_scim(state, user, user.scim.bot, inactive);
+}
+
+void hold_return(Step& step, Account& user, const Attributes& wanted, bool is_creation) {
+  Scim& scim = user.scim;
+  if (step.has_effects() &&
+      (!scim.waiting || !difference(*scim.waiting, wanted).empty() || scim.waits_for_creation != is_creation)) {
+    step.audit("scim.hold", user.handle(), scim.attributes.external_id());
+    deactivate(step.state, user);
+    scim.waiting = wanted;
+    scim.waits_for_creation = is_creation;
+    scim.modified_ms = step.state.now_ms;
+  }
+  step.has_side_effect = true;
+  step.stop_if(true, client::ALREADY_EXISTS);
+}
+
+void hide_from_client(Step& step, Account& user, const char* action, const std::string& external_id) {
+  if (!user.scim.is_deleted || user.scim.waiting) step.audit(action, user.handle(), external_id);
+  store_scim(step.state, user, user.scim.bot, blank_attributes(external_id, false));
+  user.scim.is_deleted = true;
+  user.scim.waiting.reset();
+  user.scim.waits_for_creation = false;
+  drop_from_scim_groups(step, user);
+}
+
+Account& scim_leaver(Step& step, const std::string& name) {
+  Account& user = step.user(name);
+  step.stop_if(!user.scim.bot || user.scim.attributes.active(), client::FAILED_PRECONDITION);
+  return user;
+}
+
+void link_subject(Step& step, const std::string& user, const std::string& subject) {
+  api::LinkIdentityRequest link;
+  link.set_user(user);
+  link.set_subject(subject);
+  api::Empty ignored;
+  if (!step.state.policy.sso_issuer.empty()) http::link_identity(step, link, ignored);
+}
+
 void update_scim_user(Step& step, Account& user, const Attributes& wanted, api::ScimUser& expected) {
-  require_unique(step, step.caller_id(), wanted, &user);
   step.accept();
   if (!difference(wanted, user.scim.attributes).empty()) {
     const char* action = wanted.active() == user.scim.attributes.active() ? "scim.update"
@@ -113,11 +181,14 @@ void http::create_scim_user(Step& step, const api::ScimCreateRequest& request, a
   step.refuse_if(wanted.user_name().empty(), client::INVALID_ARGUMENT);
   step.refuse_if(has_sso && wanted.external_id().empty(), client::INVALID_ARGUMENT);
   Account* returning = state.find_account([&](const Account& one) {
-    return one.scim.bot == step.caller_id() && one.scim.attributes.user_name().empty() &&
-           shares_identifier(one.scim.attributes, wanted);
+    const Attributes& stored = one.scim.attributes;
+    return one.scim.bot == step.caller_id() && (stored.user_name().empty() || (!stored.active() && wanted.active())) &&
+           !stored.external_id().empty() && stored.external_id() == wanted.external_id();
   });
+  if (returning != nullptr && may_be_successor(state, returning->scim, wanted))
+    hold_return(step, *returning, wanted, true);
+  require_unique(step, step.caller_id(), wanted, returning);
   if (returning != nullptr) return update_scim_user(step, *returning, wanted, expected);
-  require_unique(step, step.caller_id(), wanted, nullptr);
   step.refuse_if(has_sso && state.find_account(
                                 [&](const Account& one) { return one.identity == wanted.external_id(); }) != nullptr,
                  client::ALREADY_EXISTS);
@@ -127,6 +198,7 @@ void http::create_scim_user(Step& step, const api::ScimCreateRequest& request, a
   if (has_sso) user.identity = wanted.external_id();
   user.identity_issuer = issuer_of(step);
   store_scim(state, user, step.caller_id(), wanted);
+  user.scim.was_never_active = !wanted.active();
   step.audit("scim.create", user.handle(), wanted.external_id());
   join_default_groups(state, user);
   describe_scim_user(user, expected);
@@ -138,10 +210,26 @@ void http::get_scim_user(Step& step, const api::ScimIdRequest& request, api::Sci
 
 void http::patch_scim_user(Step& step, const api::ScimUpdateRequest& request, api::ScimUser& expected) {
   merged(step, {}, request.attributes());
+  step.refuse_if(request.has_refusal(), client::INVALID_ARGUMENT);
   Account& user = provisioned_user(step, request.id());
-  const Attributes wanted = merged(step, user.scim.attributes, request.attributes());
-  const std::string& stored_id = user.scim.attributes.external_id();
+  const auto updated = [&](Attributes stored) {
+    for (const api::ScimEmailEdit& edit : request.email_edits()) {
+      if (absl::EqualsIgnoreCase(stored.email(), edit.from())) stored.set_email(edit.to());
+    }
+    Step repeated(step.state, step.login, nullptr);
+    return merged(repeated, stored, request.attributes());
+  };
+  const Attributes wanted = updated(user.scim.attributes);
+  if (may_be_successor(step.state, user.scim, wanted))
+    hold_return(step, user, updated(user.scim.waiting.value_or(user.scim.attributes)), user.scim.waits_for_creation);
+  const std::string stored_id = user.scim.attributes.external_id();
   step.refuse_if(!stored_id.empty() && wanted.external_id() != stored_id, client::FAILED_PRECONDITION);
+  require_unique(step, step.caller_id(), wanted, &user);
+  step.has_side_effect = user.scim.attributes.active() && !wanted.active();
+  if (step.is_real() && !step.refusals.empty() && step.has_side_effect) {
+    step.audit("scim.deactivate", user.handle(), stored_id);
+    deactivate(step.state, user);
+  }
   update_scim_user(step, user, wanted, expected);
 }
 
@@ -153,9 +241,27 @@ void http::replace_scim_user(Step& step, const api::ScimUpdateRequest& request, 
 void http::delete_scim_user(Step& step, const api::ScimIdRequest& request, api::Empty&) {
   Account& user = provisioned_user(step, request.id());
   step.accept();
-  step.audit("scim.delete", user.handle(), user.scim.attributes.external_id());
-  store_scim(step.state, user, step.caller_id(), blank_attributes(user.scim.attributes.external_id(), false));
-  user.scim.is_deleted = true;
+  hide_from_client(step, user, "scim.delete", user.scim.attributes.external_id());
+}
+
+void http::approve_scim_return(Step& step, const api::UserRequest& request, api::Empty&) {
+  Account& user = scim_leaver(step, request.user());
+  step.stop_if(!user.scim.waiting, client::FAILED_PRECONDITION);
+  const Attributes wanted = user.scim.waiting.value_or(Attributes());
+  require_unique(step, user.scim.bot, wanted, &user);
+  if (wanted.external_id() != user.scim.attributes.external_id())
+    link_subject(step, request.user(), wanted.external_id());
+  step.accept();
+  step.audit("scim.approve", user.handle(), wanted.external_id());
+  store_scim(step.state, user, user.scim.bot, wanted);
+  user.scim.returned_ms = 0;
+}
+
+void http::release_scim_name(Step& step, const api::UserRequest& request, api::Empty& expected) {
+  Account& user = scim_leaver(step, request.user());
+  if (user.scim.waits_for_creation && !user.identity.empty()) unlink_identity(step, request, expected);
+  step.accept();
+  hide_from_client(step, user, "scim.release", user.scim.waits_for_creation ? "" : user.scim.attributes.external_id());
 }
 
 // The order is unspecified, so a partial page may hold any of the matches.
@@ -167,6 +273,10 @@ void http::list_scim_users(Step& step, const api::ScimListRequest& request, api:
   expected.set_start_index(std::max(request.startindex(), 1U));
   for (const auto& [id, user] : step.state.accounts) {
     const auto holds = [&](const Attributes& condition) { return shares_identifier(user.scim.attributes, condition); };
+    const auto has_id = [&](const api::ScimTerm& term) {
+      return term.attribute() == api::ScimTerm::ID && term.value() == absl::StrCat(user.id.value());
+    };
+    if (!std::ranges::all_of(request.terms(), has_id)) continue;
     if (!is_provisioned(step, user) || !std::ranges::all_of(request.conditions(), holds)) continue;
     expected.set_total(expected.total() + 1);
     if (std::ranges::count(actual, id.value(), &api::ScimUser::id) > 0) describe_scim_user(user, *expected.add_items());
@@ -175,7 +285,7 @@ void http::list_scim_users(Step& step, const api::ScimListRequest& request, api:
   require(actual.size() == std::clamp<std::int64_t>(remaining, 0, request.count()), "the page has the wrong size");
 }
 
-void http::assign_scim(Step& step, const api::AssignScimRequest& request, api::Empty& expected) {
+void http::assign_scim(Step& step, const api::AssignScimRequest& request, api::Empty&) {
   const std::string external_id = trimmed(request.external_id());
   step.stop_if(external_id.empty(), client::INVALID_ARGUMENT);
   Account& user = step.user(request.user());
@@ -184,13 +294,12 @@ void http::assign_scim(Step& step, const api::AssignScimRequest& request, api::E
   step.refuse_if(!bot.is_bot(), client::FAILED_PRECONDITION);
   const Attributes wanted = blank_attributes(external_id, !user.scim.bot || user.scim.attributes.active());
   require_unique(step, bot.id, wanted, &user);
-  api::LinkIdentityRequest link;
-  link.set_user(request.user());
-  link.set_subject(external_id);
-  if (!step.state.policy.sso_issuer.empty()) link_identity(step, link, expected);
+  link_subject(step, request.user(), external_id);
   step.accept();
   if (user.scim.bot == bot.id && user.scim.attributes.external_id() == external_id) return;
   step.audit("scim.assign", user.handle(), external_id + " of " + bot.handle());
+  user.scim = {.bot = bot.id, .attributes = wanted, .owns_suspension = user.scim.owns_suspension};
+  if (!wanted.active()) note_person(wanted, user.scim.leaver);
   store_scim(step.state, user, bot.id, wanted);
 }
 

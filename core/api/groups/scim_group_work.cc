@@ -1,0 +1,119 @@
+// The job that makes conversations follow their SCIM groups.
+//
+// As with a claim, only a difference from what the job has applied before changes a membership. So a member whom the
+// client has never listed stays, and one who has left stays out.
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/api/accounts/display_names.h"
+#include "core/api/chat/events.h"
+#include "core/api/commit.h"
+#include "core/api/entry_points.h"
+#include "core/api/groups/automatic_members.h"
+#include "core/api/groups/scim_group_records.h"
+#include "core/api/users.h"
+#include "core/shard/group_work.h"
+
+namespace chasqui::api {
+namespace {
+
+std::string scim_progress_key(ConversationId id) {
+  return shard::record_key(ShardId(0), Table::Work, "scim-applied/" + id.str());
+}
+
+// The bot creates and renames its own groups as a member. A refusal means that it has lost that right.
+Task<> follow_scim_title(Call& call, const StoredScimGroup& known, const std::string& applied_name) {
+  if (!known.id.is_group_of(known.client())) co_return;
+  const ManagedGroupRow conversation = co_await read_managed_group(call, known.id);
+  const std::string title = first_characters(known.group.display_name(), bounds::group_title_points_max);
+  client::Payload payload;
+  if (awaits_creation(known, conversation)) {
+    const StoredAccount bot = co_await find_account(call, known.client());
+    if (!bot.id) co_return;
+    payload.mutable_change()->mutable_create()->set_title(title);
+    payload.mutable_change()->mutable_create()->mutable_permissions()->set_add(client::ADMIN);
+  } else {
+    if (applied_name == known.group.display_name() || title == conversation.row.title()) co_return;
+    payload.mutable_change()->mutable_edit()->set_title(title);
+  }
+  Query query = send_query(call, known.id, std::move(payload));
+  query.body.set_user(known.group.bot());
+  query.body.mutable_send_key()->set_by_bot(true);
+  const Result result = co_await call.try_ask(std::move(query));
+  if (!result.ok() && result.code() != client::PERMISSION_DENIED) co_await call.fail(result.frame.error());
+}
+
+Task<> store_scim_progress(Call& call, ConversationId id, const records::ScimProgress& progress) {
+  records::Record record;
+  *record.mutable_scim_progress() = progress;
+  co_await call.ask(write_record(scim_progress_key(id), record.SerializeAsString()));
+}
+
+Task<> follow_scim_members(Call& call, const StoredScimGroup& known, records::ScimProgress& progress) {
+  const auto& wanted = known.group.members();
+  std::set<std::uint64_t> unsettled(progress.unsettled().begin(), progress.unsettled().end());
+  std::ranges::set_symmetric_difference(wanted, progress.members(), std::inserter(unsettled, unsettled.end()));
+  progress.mutable_unsettled()->Assign(unsettled.begin(), unsettled.end());
+  progress.mutable_members()->CopyFrom(wanted);
+  // First, so that an interrupted change is undone if the client takes it back.
+  if (!unsettled.empty()) co_await store_scim_progress(call, known.id, progress);
+  progress.clear_unsettled();
+  const std::vector<UserId> users(unsettled.begin(), unsettled.end());
+  std::vector<StoredAccount> accounts = co_await find_accounts(call, users);
+  std::vector<StoredAccount> joining;
+  for (StoredAccount& account : accounts) {
+    if (!account.id) continue;
+    if (std::ranges::binary_search(wanted, account.id.value())) {
+      joining.push_back(std::move(account));
+      continue;
+    }
+    const bool has_left = co_await leave_automatically(call, account, known.id, "is no longer in the SCIM group",
+                                                       UserId(known.group.bot()));
+    if (!has_left) progress.add_unsettled(account.id.value());
+  }
+  const std::vector<UserId> joined = co_await join_automatically(call, joining, known.id, "SCIM");
+  for (const StoredAccount& account : joining) {
+    if (!std::ranges::binary_search(joined, account.id)) progress.add_unsettled(account.id.value());
+  }
+}
+
+Task<> follow_scim_group(Call& call, const peer::StateRow& work) {
+  const auto id = ConversationId::parse(work.key().substr(shard::scim_group_work_key("").size()));
+  const StoredScimGroup known = co_await read_scim_group(call, id.value_or(ConversationId()));
+  if (!known.stored.empty()) {
+    const std::string row = co_await get_row(call, scim_progress_key(known.id));
+    records::ScimProgress progress = decode<records::Record>(row).scim_progress();
+    co_await follow_scim_title(call, known, progress.display_name());
+    progress.set_display_name(known.group.display_name());
+    co_await follow_scim_members(call, known, progress);
+    co_await store_scim_progress(call, known.id, progress);
+  }
+  Query finished = write_record(work.key(), "", &work.value());
+  if (!known.client()) {
+    add_write(finished, shard::scim_group_key(known.id.bytes()), "", &known.stored);
+    add_write(finished, scim_progress_key(known.id), "");
+  }
+  co_await try_commit(call, std::move(finished));
+}
+
+}  // namespace
+
+// It picks groups at random, so that one unavailable shard does not hold up the other groups for long.
+Task<> follow_scim_groups(Call& call, ShardId shard) {
+  if (shard != ShardId(0)) co_return;
+  call.caller.id = server_user;  // the actor of the audit entries
+  call.caller.row.set_handle(server_handle);
+  for (;;) {
+    Scan scan(shard::scim_group_work_key(""), 256);
+    const peer::ApiRows page = co_await scan.next(call);
+    if (page.rows().empty()) co_return;
+    const std::uint64_t chosen = call.random().below(static_cast<std::uint64_t>(page.rows_size()));
+    co_await follow_scim_group(call, page.rows(static_cast<int>(chosen)));
+  }
+}
+
+}  // namespace chasqui::api
