@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/api/chat/replay.h"
+#include "core/api/confinement.h"
 #include "core/api/entry_points.h"
 #include "core/api/field_limits.h"
-#include "core/api/guests/confinement.h"
 #include "core/api/handlers.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"

@@ -2,7 +2,7 @@
 #include <memory>
 #include <utility>
 
-#include "core/api/guests/confinement.h"
+#include "core/api/confinement.h"
 #include "core/base/check.h"
 #include "core/base/levels.h"
 #include "core/base/points.h"

@@ -27,6 +27,7 @@ void EmbeddedWorkload::start(const Item& item) {
     auto& request = token.prepare<api::CreateTokenRequest>(api::Operation::create_token);
     request.set_user(application.handle);
     request.add_scopes("embed");
+    request.set_confine(application.dice.chance(400'000));
     clients_.call(token,
                   [this, &application, id = UserId(created.result<api::Account>().id())](const ApiExchange& done) {
                     application.token = proof_of_token(id, done.result<api::Token>());
@@ -48,9 +49,29 @@ void EmbeddedWorkload::run_round(Application& application, int rounds_left) {
     });
   }
   if (!application.logins.empty()) disturb(application);
+  if (!application.logins.empty()) look_around(application);
   if (rounds_left == 0) return;
   world_.http_api.after(application.dice.log_roll(50, 2'000),
                         [this, &application, rounds_left] { run_round(application, rounds_left - 1); });
+}
+
+// These guests have no conversations, so each is an outsider to the others.
+void EmbeddedWorkload::look_around(Application& application) {
+  if (application.dice.chance(200'000)) {
+    ApiExchange change = operator_request_about(application.handle);
+    auto& request = change.prepare<api::ConfinementRequest>(api::Operation::set_confinement);
+    request.set_user(application.handle);
+    request.set_is_confined(true);
+    clients_.call(change);
+  }
+  std::set<std::string> handles{application.handle, applications_.front().handle};
+  for (const api::EmbeddedLogin& login : application.logins) handles.insert(login.handle());
+  for (const std::string& handle : handles) {
+    ApiExchange lookup;
+    lookup.token = proof_of_embedded_login(application.logins.back());
+    lookup.prepare<api::UserRequest>(api::Operation::get_profile).set_user(handle);
+    clients_.call(lookup);
+  }
 }
 
 void EmbeddedWorkload::disturb(Application& application) {

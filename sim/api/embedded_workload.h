@@ -1,5 +1,5 @@
-// Applications log in their own users, while an operator deletes the users and revokes the applications' tokens. I62
-// checks the results.
+// Applications log in their own users, while an operator deletes the users, confines the applications and revokes their
+// tokens. I62 checks the results.
 //
 // A third of the plan's grant items each start an application. All applications use the same two IDs.
 #pragma once
@@ -27,6 +27,7 @@ class EmbeddedWorkload : public Part {
   };
 
   void run_round(Application& application, int rounds_left);
+  void look_around(Application& application);
   void disturb(Application& application);
 
   HttpClients& clients_;

@@ -571,6 +571,7 @@ constexpr Canary all_canaries[] = {
     {531, "presence_not_repaired", "a presence update that a fault has lost is not sent again", {32}, "cluster"},
     {532, "new_leader_not_asked", "a gateway does not refresh its sessions from a new leader", {32}, "cluster"},
     {364, "embedded_account_twice", "concurrent first logins of an application's user create two accounts", {62}, ""},
+    {581, "guest_finds_outsider", "a confined guest looks up a user who shares no conversation", {62, 70}, ""},
     {361, "poll_confirms_itself", "a poll's events leave the queue before the bot has presented its cursor", {61}, ""},
     {380, "partial_text_repeated", "a part of a streamed answer repeats the text that it extends", {63}, ""},
     {381, "outsider_streams", "a bot streams into a group that it is not a member of", {70}, "scenario", true},

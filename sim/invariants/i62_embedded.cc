@@ -4,7 +4,26 @@
 
 namespace chasqui::sim {
 
+UserId EmbeddedLogins::confined_application_of(UserId guest) const {
+  const UserId application = names_.contains(guest) ? names_.at(guest).first : UserId();
+  const AccountsModel::Account* bot = accounts_.find(application);
+  return bot != nullptr && bot->security.application_mode() == state::MODE_CONFINED ? application : UserId();
+}
+
+// The workload never opens an application again.
+void EmbeddedLogins::check_lookup(const ApiExchange& exchange, bool was_confined) {
+  const UserId application = confined_application_of(exchange.caller());
+  for (const auto& [user, account] : accounts_.all()) {
+    const bool is_hidden = application && user != application && user != exchange.caller();
+    if (account.handle != exchange.asked<api::UserRequest>().user() || (is_hidden && !was_confined)) continue;
+    const bool has_existed = names_.contains(user) || user == application;
+    require(is_hidden ? !exchange.ok() : exchange.code != client::NOT_FOUND || !has_existed, exchange,
+            is_hidden ? "showed an outsider to a confined guest" : "hid a user whom the guest may know of");
+  }
+}
+
 void EmbeddedLogins::requested(const ApiExchange& exchange) {
+  if (confined_application_of(exchange.caller())) confined_.insert(exchange.number);
   if (exchange.operation == Operation::log_in_embedded)
     requested_ids_[exchange.caller()].insert(exchange.asked<api::EmbeddedLoginRequest>().external_id());
   const auto issuer = exchange.token ? issuers_.find(exchange.token->secret_hash) : issuers_.end();
@@ -13,6 +32,9 @@ void EmbeddedLogins::requested(const ApiExchange& exchange) {
 }
 
 void EmbeddedLogins::responded(const ApiExchange& exchange) {
+  const bool was_confined = confined_.erase(exchange.number) > 0;
+  if (exchange.operation == Operation::get_profile && names_.contains(exchange.caller()))
+    check_lookup(exchange, was_confined);
   if (too_late_.erase(exchange.number) > 0)
     require(!exchange.ok(), exchange, "succeeded on a login whose application's token had been revoked");
   if (exchange.operation != Operation::log_in_embedded || !exchange.token) return;

@@ -177,4 +177,29 @@ log::Command any_embedded_command(const RightShard& shard, const Numbers& draw) 
   return command;
 }
 
+log::Command any_application_command(const RightShard& shard, const Numbers& draw) {
+  log::Command command = any_embedded_command(shard, draw);
+  if (command.has_raise_level()) command.mutable_raise_level()->set_level(levels::guests);
+  if (!command.add_device().has_embedded()) return command;
+  command.mutable_add_device()->mutable_embedded()->add_connected(1 + draw[4] % 3);
+  if (draw[5] % 4 != 0) return command;
+  const std::uint64_t user = command.add_device().user();
+  log::AccountChange& change = *command.mutable_transaction()->mutable_account();
+  change.set_user(draw[1] % 8 < 2 ? grant_maker::robot : user);
+  change.mutable_actor()->set_user(draw[4] % 8 == 7 ? 1 : grant_maker::robot);
+  change.set_by_application(change.user() == user && draw[6] % 3 != 0);
+  switch (draw[1] % 8) {
+    case 0:
+      change.clear_actor();
+      change.mutable_add_token()->set_secret_hash(grant_maker::secret_hash(draw[3]));
+      change.mutable_add_token()->add_scopes("embed");
+      change.set_least_mode(static_cast<state::ApplicationMode>(draw[2] % 3));
+      break;
+    case 1: change.set_set_confined(draw[2] % 2 == 0); break;
+    case 2: draw[2] % 4 == 0 ? change.set_delete_account(true) : change.set_revoke_all(true); break;
+    default: change.set_set_suspended(draw[2] % 2 == 0);
+  }
+  return command;
+}
+
 }  // namespace chasqui::model

@@ -14,5 +14,7 @@ namespace chasqui::model {
 [[nodiscard]] log::Command any_grant_command(const RightShard& shard, const Numbers& draw);
 // The same for an embedded account of the bot, which one of these commands creates.
 [[nodiscard]] log::Command any_embedded_command(const RightShard& shard, const Numbers& draw);
+// Likewise, with the changes that feature level 17 adds for applications.
+[[nodiscard]] log::Command any_application_command(const RightShard& shard, const Numbers& draw);
 
 }  // namespace chasqui::model

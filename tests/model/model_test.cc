@@ -241,6 +241,10 @@ RC_GTEST_PROP(ShardModelLaw, embedded_logins_follow_the_model, ()) {
   expect_grants_as_in_model(levels::organizations, any_embedded_command);
 }
 
+RC_GTEST_PROP(ShardModelLaw, applications_follow_the_model, ()) {
+  expect_grants_as_in_model(levels::guests, any_application_command);
+}
+
 RC_GTEST_PROP(ReplicaLaw, two_replicas_fed_the_same_log_are_equal_byte_for_byte, ()) {
   const std::vector<Draw> draws = *any_draws();
   RightShard right;

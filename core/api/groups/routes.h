@@ -16,22 +16,6 @@
     "Add every new account to a group")                                                                               \
   X(unset_default_group, "DELETE", "/v1/admin/groups/{conversation}/default", Admin, ManagedGroupRequest, Empty, 204, \
     "Stop adding new accounts to a group")                                                                            \
-  X(assign_scim_group, "PUT", "/v1/admin/groups/{conversation}/scim", Admin, AssignScimGroupRequest, Empty, 204,      \
-    "Let a SCIM client manage a group's members")                                                                     \
-  X(unassign_scim_group, "DELETE", "/v1/admin/groups/{conversation}/scim", Admin, ManagedGroupRequest, Empty, 204,    \
-    "Take a group away from its SCIM client, and keep the members")                                                   \
-  X(list_scim_groups, "GET", "/v1/scim/v2/Groups", Scim, ScimGroupListRequest, ScimGroupPage, 200,                    \
-    "List or find the groups of this SCIM client")                                                                    \
-  X(create_scim_group, "POST", "/v1/scim/v2/Groups", Scim, ScimGroupCreateRequest, ScimGroup, 201,                    \
-    "Provision a group")                                                                                              \
-  X(get_scim_group, "GET", "/v1/scim/v2/Groups/{id}", Scim, ScimGroupIdRequest, ScimGroup, 200,                       \
-    "Get a provisioned group")                                                                                        \
-  X(replace_scim_group, "PUT", "/v1/scim/v2/Groups/{id}", Scim, ScimGroupUpdateRequest, ScimGroup, 200,               \
-    "Replace the name and the members of a provisioned group")                                                        \
-  X(patch_scim_group, "PATCH", "/v1/scim/v2/Groups/{id}", Scim, ScimGroupUpdateRequest, ScimGroup, 200,               \
-    "Rename a provisioned group, or change its members")                                                              \
-  X(delete_scim_group, "DELETE", "/v1/scim/v2/Groups/{id}", Scim, ScimGroupIdRequest, Empty, 204,                     \
-    "Stop managing a group, which keeps its members and its history")                                                 \
   X(set_group_claim, "PUT", "/v1/admin/groups/{conversation}/claim", Admin, GroupClaimRequest, Empty, 204,            \
     "Let a group's members follow a claim of the identity provider")                                                  \
   X(unset_group_claim, "DELETE", "/v1/admin/groups/{conversation}/claim", Admin, ManagedGroupRequest, Empty, 204,     \

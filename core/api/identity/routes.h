@@ -23,6 +23,22 @@
     "Change, deactivate or reactivate a provisioned user")                                                             \
   X(delete_scim_user, "DELETE", "/v1/scim/v2/Users/{id}", Scim, ScimIdRequest, Empty, 204,                             \
     "Suspend a provisioned user, and hide the account from this SCIM client")                                          \
+  X(assign_scim_group, "PUT", "/v1/admin/groups/{conversation}/scim", Admin, AssignScimGroupRequest, Empty, 204,       \
+    "Let a SCIM client manage a group's members")                                                                      \
+  X(unassign_scim_group, "DELETE", "/v1/admin/groups/{conversation}/scim", Admin, ManagedGroupRequest, Empty, 204,     \
+    "Take a group away from its SCIM client, and keep the members")                                                    \
+  X(list_scim_groups, "GET", "/v1/scim/v2/Groups", Scim, ScimGroupListRequest, ScimGroupPage, 200,                     \
+    "List or find the groups of this SCIM client")                                                                     \
+  X(create_scim_group, "POST", "/v1/scim/v2/Groups", Scim, ScimGroupCreateRequest, ScimGroup, 201,                     \
+    "Provision a group")                                                                                               \
+  X(get_scim_group, "GET", "/v1/scim/v2/Groups/{id}", Scim, ScimGroupIdRequest, ScimGroup, 200,                        \
+    "Get a provisioned group")                                                                                         \
+  X(replace_scim_group, "PUT", "/v1/scim/v2/Groups/{id}", Scim, ScimGroupUpdateRequest, ScimGroup, 200,                \
+    "Replace the name and the members of a provisioned group")                                                         \
+  X(patch_scim_group, "PATCH", "/v1/scim/v2/Groups/{id}", Scim, ScimGroupUpdateRequest, ScimGroup, 200,                \
+    "Rename a provisioned group, or change its members")                                                               \
+  X(delete_scim_group, "DELETE", "/v1/scim/v2/Groups/{id}", Scim, ScimGroupIdRequest, Empty, 204,                      \
+    "Stop managing a group, which keeps its members and its history")                                                  \
   X(get_scim_features, "GET", "/v1/scim/v2/ServiceProviderConfig", Scim, Empty, JsonObject, 200,                       \
     "Get the supported features of SCIM")                                                                              \
   X(list_scim_types, "GET", "/v1/scim/v2/ResourceTypes", Scim, Empty, JsonObject, 200, "List the SCIM resource types") \

@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "core/api/guests/ties.h"
+#include "core/api/ties.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
 #include "core/base/levels.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/api/guests/confinement.h"
+#include "core/api/confinement.h"
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/api/guests/confinement.h"
+#include "core/api/confinement.h"
 #include "core/base/digest.h"
 #include "core/base/keys.h"
 #include "core/node/requests/requests.h"

@@ -1,4 +1,4 @@
-#include "core/api/guests/ties.h"
+#include "core/api/ties.h"
 
 #include <algorithm>
 #include <limits>

@@ -1,4 +1,4 @@
-#include "core/api/guests/confinement.h"
+#include "core/api/confinement.h"
 
 #include <algorithm>
 #include <optional>

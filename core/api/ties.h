@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/api/call.h"
-#include "core/api/guests/confinement.h"
+#include "core/api/confinement.h"
 
 namespace chasqui::api {
 
