@@ -13,6 +13,7 @@ export interface Login {
   skipsHistory?: boolean; // Events from before the login are not emitted.
   timeMs?: number; // of the login, by the server's clock
   replacedDevice?: number; // The store's previous device, which is revoked at the next connection.
+  guestMode?: 'open' | 'confined'; // of an embedded account's application, as of the login
 }
 
 // What was sent under a key, so that a tab which repeats it sends nothing twice.

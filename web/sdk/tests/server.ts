@@ -27,6 +27,14 @@ export class Server extends Launcher {
     if (!(response.status < 300)) throw new Error(`${method} ${target} failed: ${line}`);
     return response.body;
   }
+  // Like admin(), but over HTTP with a token.
+  async callAs<Body>(token: string, method: string, target: string, body?: object): Promise<Body> {
+    const headers = { Authorization: `Bearer ${token}`, 'Content-Type': 'application/json' };
+    const response = await fetch(this.url + target, { method, headers, body: JSON.stringify(body) });
+    const text = await response.text();
+    if (!response.ok) throw new Error(`${method} ${target} failed with ${String(response.status)}: ${text}`);
+    return JSON.parse(text || '{}') as Body;
+  }
 
   store(name: string): string {
     return join(this.folder, name);

@@ -136,6 +136,7 @@ interface NewLogin {
   secret: Uint8Array;
   previous: Login | undefined;
   skipsHistory: boolean | undefined;
+  guestMode?: Login['guestMode'];
 }
 
 // Checks the server's response to a login, and stores the credentials.
@@ -143,7 +144,7 @@ interface NewLogin {
 export async function saveLogin(
   store: Store,
   { user, device, handle }: Record<string, unknown>,
-  { servers, secret, previous, skipsHistory }: NewLogin,
+  { servers, secret, previous, skipsHistory, guestMode }: NewLogin,
 ): Promise<void> {
   if (typeof user !== 'string' || !/^\d+$/.test(user) || typeof device !== 'number' || typeof handle !== 'string') {
     throw new ChasquiError(
@@ -151,10 +152,10 @@ export async function saveLogin(
       `unexpected response from ${servers.current}: check that it is a Chasqui server`,
     );
   }
-  const login = { servers: [...servers.all], handle, user, device, secret: toHex(secret) };
+  const login = { servers: [...servers.all], handle, user, device, secret: toHex(secret), guestMode };
   if (!previous) return store.saveLogin({ ...login, skipsHistory });
   if (previous.user !== user) throw otherAccountError(previous, handle);
-  const replacedDevice = (await isKnown(servers, previous)) ? previous.device : undefined;
+  const replacedDevice = guestMode !== 'confined' && (await isKnown(servers, previous)) ? previous.device : undefined;
   await store.saveLogin({ ...previous, ...login, replacedDevice });
 }
 

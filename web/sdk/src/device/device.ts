@@ -123,6 +123,7 @@ export class Device implements Operations, Holder {
       },
       history: (page) => this.history(page),
       refuse: (refusal) => this.#refuse(refusal),
+      verifyLogin: () => this.#verifyLogin(),
     });
     this.#callSteps = new CallSteps(this.#outgoing, this.#transport);
   }
@@ -190,6 +191,10 @@ export class Device implements Operations, Holder {
     if (!this.#ended && !this.#isOnline) await new Promise<void>((resolve) => this.#offline.push(resolve));
     if (this.#ended) throw this.#ended;
   }
+  async #verifyLogin(): Promise<void> {
+    this.#transport.reconnect();
+    if (!this.#ended) await new Promise<void>((resolve) => this.#offline.push(resolve));
+  }
   #tellConnection(isOnline: boolean, isSynced: boolean): void {
     this.#isOnline = isOnline;
     this.#isSynced = isSynced;
@@ -238,6 +243,7 @@ export class Device implements Operations, Holder {
       case 'received': {
         const { event } = body.value;
         const conversation = toHex(body.value.conversation);
+        if (event) this.#names.onReceived(event.sender);
         if (event) applyToChatFacts(this.#facts, conversation, event);
         if (event?.body.case === 'change') this.#onGroupChange(conversation, event.seq, false);
         if (event) this.#incoming.add(conversation, event);
@@ -268,7 +274,7 @@ export class Device implements Operations, Holder {
         return;
       }
       case 'ended':
-        this.#end(...endOf(body.value));
+        this.#end(...endOf(body.value, this.#login.guestMode !== undefined));
         return;
       case 'deviceChanged': {
         this.#saveLogin({ device: body.value.device, secret: toHex(body.value.secret) }).then(

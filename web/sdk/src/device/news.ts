@@ -36,7 +36,7 @@ export interface Sent extends Place {
 // Why an account stopped working on this device. Only 'revoked' justifies erasing its data.
 //   revoked         The cluster logged the device out.
 //   unknown-device  The server has no record of the device, for example after a restore.
-//   expired         The login is older than the server allows.
+//   expired         The login is older than the server allows, or a guest needs a new one.
 //   totp-setup      The server requires two-factor authentication, which the account lacks.
 //   replaced        Another client connected with a copy of the store.
 //   storage         The store cannot be written.

@@ -70,7 +70,10 @@ export function newsOf({ body, status }: Happening): News | undefined {
   }
 }
 
-export function endOf({ reason, message, isUnknownDevice, refusal }: CoreEnded): [ChasquiError, EndCause] {
+export function endOf(
+  { reason, message, isUnknownDevice, refusal }: CoreEnded,
+  isGuest: boolean,
+): [ChasquiError, EndCause] {
   if (refusal === ErrorDetails_Reason.TOTP_SETUP_REQUIRED) return [totpSetupError(), 'totp-setup'];
   if (reason === GoAway_Reason.SESSION_REPLACED) {
     const why = 'another client connected as this device with a copy of its store: use only one copy';
@@ -79,7 +82,10 @@ export function endOf({ reason, message, isUnknownDevice, refusal }: CoreEnded):
   const error = new ChasquiError('UNAUTHENTICATED', message || 'this device has been logged out: log in again');
   if (reason !== GoAway_Reason.REVOKED) return [error, 'other'];
   if (!isUnknownDevice) return [error, 'revoked'];
-  return [error, refusal === ErrorDetails_Reason.LOGIN_EXPIRED ? 'expired' : 'unknown-device'];
+  if (refusal === ErrorDetails_Reason.LOGIN_EXPIRED) return [error, 'expired'];
+  if (!isGuest) return [error, 'unknown-device'];
+  // The server keeps no record of a guest's login that has made room for a newer one.
+  return [new ChasquiError('UNAUTHENTICATED', 'the server no longer has this login: get a new token'), 'expired'];
 }
 
 // An answer, which is of that kind.

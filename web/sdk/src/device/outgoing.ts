@@ -15,6 +15,7 @@ import {
   type Payload,
 } from '../gen/proto/client_pb.js';
 import type { FileWanted, Sent as SentBytes } from '../gen/web/core/web_pb.js';
+import { transferRetryMs } from '../net/retry.js';
 import type { Names } from '../people/names.js';
 import type { Attached, News, Operations, Original, Place, Sent, StoredRefusal } from './news.js';
 import { sourceOf, type FileSource, type Login, type Store } from '../platform.js';
@@ -54,6 +55,7 @@ export interface Owner {
   tell: (news: News) => void;
   history: Operations['history'];
   refuse: (refusal: Omit<StoredRefusal, 'timeMs'>) => void;
+  verifyLogin: () => Promise<void>; // Resolves once a new connection is accepted, or the device has ended.
 }
 
 export class Outgoing {
@@ -257,9 +259,14 @@ export class Outgoing {
           : this.#upload(file, attachment, progress, signal)),
       });
     } catch (thrown) {
-      const { code, message, reason } = asError(thrown);
-      if (reason === 'LOGIN_EXPIRED') return; // The session ends too, and the upload resumes after the next login.
-      end({ status: { code: Code[code], message } });
+      if (signal.aborted) return;
+      const { code, message, retryAfterMs } = asError(thrown);
+      // If the login has ended, this aborts `signal`, and the upload resumes after the next login.
+      if (code === 'UNAUTHENTICATED') await this.#owner.verifyLogin();
+      // The core retries RESOURCE_EXHAUSTED, and a guest's quota would delay all later messages for hours.
+      const isOverQuota =
+        code === 'RESOURCE_EXHAUSTED' && retryAfterMs > transferRetryMs && this.#owner.login().guestMode === 'confined';
+      end({ status: { code: isOverQuota ? Code.OUT_OF_RANGE : Code[code], message } });
     }
   }
   #recordUpload(place: Place, index: number, attachment: Attachment): void {

@@ -224,7 +224,7 @@ export class Transport {
       message: (bytes) => {
         // After a pause, the age of a message is unknown until the server has told its time, so it is fetched again.
         this.#clock.now();
-        if (this.#clock.hasPaused) return this.#reconnect();
+        if (this.#clock.hasPaused) return this.reconnect();
         const out = this.tell({ case: 'received', value: bytes });
         if (out) this.#probeIfUnserved(out);
       },
@@ -246,10 +246,12 @@ export class Transport {
     this.#clock.hasPaused = false;
     const socket = this.#socket;
     queueMicrotask(() => {
-      if (socket && socket === this.#socket) this.#reconnect();
+      if (socket === this.#socket) this.reconnect();
     });
   }
-  #reconnect(): void {
+  // Does nothing while the core is waiting to connect.
+  reconnect(): void {
+    if (!this.#socket) return;
     this.#hangUp();
     this.tell({ case: 'disconnected', value: 0n });
   }

@@ -1,6 +1,7 @@
 // Logs in with a token that an application has obtained for one of its own users (docs/using/embedded_chat.md).
 import { fromHex } from '../base/bytes.js';
 import { ChasquiError } from '../base/error.js';
+import { authorization } from '../files/uploads.js';
 import { sendRequest } from '../net/http_request.js';
 import { saveLogin } from '../accounts/login.js';
 import type { Store } from '../platform.js';
@@ -36,15 +37,18 @@ export class EmbeddedLogin {
 
   // Replaces the store's previous login, and keeps its data and unsent messages.
   async saveTo(store: Store): Promise<void> {
-    const me = await this.#call<{ handle: string; application?: object }>('GET', '/v1/me');
+    const me = await this.#call<{ handle: string; application?: object; is_confined?: boolean }>('GET', '/v1/me');
     if (!me.application) throw notEmbeddedError();
     const previous = await store.login();
-    if (previous && this.#isSameAs(previous)) return;
+    const guestMode = me.is_confined ? 'confined' : 'open';
+    if (previous && this.#isSameAs(previous)) return store.saveLogin({ ...previous, guestMode });
     await saveLogin(
       store,
       { user: this.#user, device: this.#device, handle: me.handle },
-      { servers: this.#servers, secret: this.#secret, previous, skipsHistory: this.#skipsHistory },
+      { servers: this.#servers, secret: this.#secret, previous, skipsHistory: this.#skipsHistory, guestMode },
     );
+    // A confined guest cannot revoke another device, so the previous login must end itself.
+    if (previous && me.is_confined) this.#logOut(authorization(previous));
   }
 
   // Checks the login with which the store is open. If another tab has opened it, this login is not needed. It is then
@@ -52,14 +56,17 @@ export class EmbeddedLogin {
   yieldTo(open: { user: string; device: number }): void {
     if (open.user !== this.#user)
       throw new ChasquiError('FAILED_PRECONDITION', 'this store is open for another user: use one store for each user');
-    if (!this.#isSameAs(open)) this.#call('POST', '/v1/logout').catch(() => undefined); // It expires anyway.
+    if (!this.#isSameAs(open)) this.#logOut(this.#authorization);
   }
 
   #isSameAs({ user, device }: { user: string; device: number }): boolean {
     return user === this.#user && device === this.#device;
   }
-  #call<Result>(method: 'GET' | 'POST', path: string): Promise<Result> {
-    return sendRequest(this.#servers, { method, path }, this.#authorization);
+  #logOut(header: string): void {
+    this.#call('POST', '/v1/logout', header).catch(() => undefined); // It expires anyway.
+  }
+  #call<Result>(method: 'GET' | 'POST', path: string, header = this.#authorization): Promise<Result> {
+    return sendRequest(this.#servers, { method, path }, header);
   }
 }
 

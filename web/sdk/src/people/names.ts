@@ -22,15 +22,19 @@ type LookUp = (who: { handle?: string; user?: bigint; picture?: boolean }) => Pr
 function keyOf(user: bigint | string): string {
   return prefix + String(user);
 }
-function profileOf({ handle, name, isBot, isSuspended, pictureHash }: ProfileFrame): Profile {
-  const optional = { ...(isBot && { isBot }), ...(isSuspended && { status: 'suspended' as const }) };
+function profileOf({ handle, name, isBot, isGuest, isSuspended, pictureHash }: ProfileFrame): Profile {
+  const optional = {
+    ...(isBot && { isBot }),
+    ...(isGuest && { isGuest }),
+    ...(isSuspended && { status: 'suspended' as const }),
+  };
   return { handle, name, pictureId: pictureId(pictureHash), ...optional };
 }
 
 export class Names {
   readonly #core: Core;
   readonly #facts: FactStore;
-  readonly #me: Pick<Login, 'user' | 'handle'>;
+  readonly #me: Pick<Login, 'user' | 'handle' | 'guestMode'>;
   readonly #lookUp: LookUp;
   readonly #nobodies = new Map<string, number>(); // since when
   readonly #asked = new Map<string, Promise<bigint>>();
@@ -40,7 +44,7 @@ export class Names {
   );
   #spentUntilMs = 0;
 
-  constructor(core: Core, facts: FactStore, me: Pick<Login, 'user' | 'handle'>, lookUp: LookUp) {
+  constructor(core: Core, facts: FactStore, me: Pick<Login, 'user' | 'handle' | 'guestMode'>, lookUp: LookUp) {
     this.#core = core;
     this.#facts = facts;
     this.#me = me;
@@ -83,6 +87,10 @@ export class Names {
     if (isSuspended) this.update(recipient, { status: 'suspended' });
     else if (this.stored(recipient).status) this.#facts.renew(keyOf(recipient));
   }
+  // A confined guest cannot distinguish a deleted user from an outsider, who may join a conversation later.
+  onReceived(sender: bigint): void {
+    if (this.#me.guestMode && this.stored(sender).status === 'deleted') this.#facts.renew(keyOf(sender));
+  }
 
   // Returns the stored profile, or a stand-in.
   stored(user: bigint): Profile {
@@ -121,8 +129,8 @@ export class Names {
   // Fetches the profile if the username is unknown. The handle is "#ID" if the server does not report it.
   async person(user: bigint): Promise<Omit<Person, 'id'>> {
     const fetched = this.#isUnnamed(user) ? await this.#unnamed.run(user) : undefined;
-    const { handle, name, isBot } = fetched ?? this.stored(user);
-    return { handle, name, ...(isBot && { isBot }) };
+    const { handle, name, isBot, isGuest } = fetched ?? this.stored(user);
+    return { handle, name, ...(isBot && { isBot }), ...(isGuest && { isGuest }) };
   }
   #isUnnamed(user: bigint): boolean {
     return this.stored(user).handle.startsWith('#');
@@ -139,6 +147,7 @@ export class Names {
       return profileOf(await frame);
     } catch (error) {
       if (asError(error).code !== 'NOT_FOUND') throw error;
+      if (this.#me.guestMode === 'confined' && this.#isUnnamed(user)) throw error;
       return { ...this.stored(user), pictureId: '', status: 'deleted' };
     }
   }

@@ -32,13 +32,13 @@ export class People {
   }
   // Copies the stored profile to the user's Person, if there is one. Returns true if that changes its status.
   update(user: bigint): boolean {
-    const person: { isBot?: true; status?: Person['status'] } | undefined = this.#all.get(user);
+    const person: { status?: Person['status'] } | undefined = this.#all.get(user);
     const profile = this.#stored(user);
     if (!person || !profile) return false;
-    const { handle, name, isBot, status } = profile;
+    const { handle, name, isBot, isGuest, status } = profile;
     const hasChanged = person.status !== status;
     if (!status) delete person.status;
-    Object.assign(person, { handle, name }, isBot && { isBot }, status && { status });
+    Object.assign(person, { handle, name }, isBot && { isBot }, isGuest && { isGuest }, status && { status });
     return hasChanged;
   }
   updateNickname(user: bigint): void {

@@ -6,6 +6,7 @@ export interface Person {
   readonly name: string; // what they show beside it, as it was heard last; anybody may take any. "": nothing
   readonly nickname?: string; // This user's private name for them, if there is one.
   readonly isBot?: true; // Present only for a bot account that an administrator created.
+  readonly isGuest?: true; // Present only if an application has created the account for one of its own users.
   // Absent for an active account, and while the user's profile is unknown.
   readonly status?: 'suspended' | 'deleted';
 }
