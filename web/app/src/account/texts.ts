@@ -20,6 +20,7 @@ const en = {
   adminConsole: 'Admin console',
   directory: 'Directory',
   bot: 'Bot',
+  guest: 'Guest',
   status: { suspended: 'Suspended', deleted: 'Deleted account' },
   recipientIsSuspended: 'This account is suspended. Your messages are stored, but can’t be read until it is restored.',
 
@@ -78,6 +79,7 @@ const es: typeof en = {
   adminConsole: 'Consola de administración',
   directory: 'Directorio',
   bot: 'Bot',
+  guest: 'Visitante',
   status: { suspended: 'Cuenta suspendida', deleted: 'Cuenta eliminada' },
   recipientIsSuspended:
     'Esta cuenta está suspendida. Tus mensajes se guardan, pero no se podrán leer hasta que se reactive.',
@@ -137,6 +139,7 @@ const ar: typeof en = {
   adminConsole: 'لوحة الإدارة',
   directory: 'الدليل',
   bot: 'بوت',
+  guest: 'ضيف',
   status: { suspended: 'حساب موقوف', deleted: 'حساب محذوف' },
   recipientIsSuspended: 'هذا الحساب موقوف. تُحفظ رسائلك، لكن لا يمكن قراءتها حتى تتم استعادته.',
 

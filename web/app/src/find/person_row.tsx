@@ -3,7 +3,7 @@ import type { Person } from '@chasqui/client';
 import type { ComponentChildren, JSX } from 'preact';
 
 import { shownHandle } from '../people.js';
-import { BotBadge, Initials, Name, StatusBadge } from '../views/avatar.js';
+import { KindBadge, Initials, Name, StatusBadge } from '../views/avatar.js';
 import { IconButton } from '../views/icon.js';
 import { watchNames } from '../watch.js';
 
@@ -13,7 +13,7 @@ export function Identity({ person }: { person: Person }): JSX.Element {
   return (
     <>
       <bdi class="name">@{shownHandle(person)}</bdi>
-      <BotBadge person={person} />
+      <KindBadge person={person} />
       <StatusBadge person={person} />
     </>
   );

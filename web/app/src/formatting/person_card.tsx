@@ -6,7 +6,7 @@ import { nameOf, shownHandle } from '../people.js';
 import { show } from '../place.js';
 import { attempt } from '../results/report.js';
 import { account } from '../session.js';
-import { BotBadge, Face, StatusBadge } from '../views/avatar.js';
+import { KindBadge, Face, StatusBadge } from '../views/avatar.js';
 import { Dialog } from '../views/dialog.js';
 import { watchNames } from '../watch.js';
 import { contentTexts } from './texts.js';
@@ -21,7 +21,7 @@ export function PersonCard({ person }: { person: Person }): JSX.Element {
         <Face person={person} size="large" />
         <h3>
           <bdi>{nameOf(person)}</bdi>
-          <BotBadge person={person} />
+          <KindBadge person={person} />
           <StatusBadge person={person} />
         </h3>
         <p dir="ltr">@{shownHandle(person)}</p>

@@ -15,7 +15,7 @@ import { plainText } from '../plain_text.js';
 import { typingLine } from '../presence/state.js';
 import { listVersion } from '../session.js';
 import { shortTime } from '../times.js';
-import { Avatar, BotBadge, StatusBadge } from '../views/avatar.js';
+import { Avatar, KindBadge, StatusBadge } from '../views/avatar.js';
 import { Icon, type IconName } from '../views/icon.js';
 import { Tick } from '../views/tick.js';
 import { useMessage, watchNames } from '../watch.js';
@@ -87,7 +87,7 @@ export function ChatRow({ conversation, tabIndex }: { conversation: Conversation
           <span class="row-line">
             <span class="row-title">
               <bdi>{titleOf(conversation)}</bdi>
-              <BotBadge person={conversation.other} />
+              <KindBadge person={conversation.other} />
               <StatusBadge person={conversation.other} />
             </span>
             {last && <time dateTime={last.time.toISOString()}>{shortTime(last.time)}</time>}

@@ -14,7 +14,7 @@ import { readingTexts } from '../reading/texts.js';
 import { attempt } from '../results/report.js';
 import { raiseList } from '../session.js';
 import { watchNames } from '../watch.js';
-import { Avatar, BotBadge, StatusBadge } from './avatar.js';
+import { Avatar, KindBadge, StatusBadge } from './avatar.js';
 import { closeSheet, Dialog } from './dialog.js';
 import { Disappearing } from './disappearing.js';
 import { Icon } from './icon.js';
@@ -48,7 +48,7 @@ export function About({ conversation }: { conversation: Conversation }): JSX.Ele
         <Avatar conversation={conversation} size="large" />
         <h3>
           <bdi>{titleOf(conversation)}</bdi>
-          <BotBadge person={other} />
+          <KindBadge person={other} />
           <StatusBadge person={other} />
         </h3>
         {other && (

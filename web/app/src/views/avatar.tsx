@@ -46,8 +46,9 @@ export function Initials({ person }: { person: Person }): JSX.Element {
   );
 }
 
-export function BotBadge({ person }: { person: Person | undefined }): JSX.Element | null {
+export function KindBadge({ person }: { person: Person | undefined }): JSX.Element | null {
   watchNames();
+  if (person?.isGuest) return <span class="guest">{accountTexts().guest}</span>;
   return person?.isBot ? <span class="bot">{accountTexts().bot}</span> : null;
 }
 
@@ -75,7 +76,7 @@ export function Name({ person }: { person: Person }): JSX.Element {
   return (
     <>
       <bdi class="name">{nameOf(person)}</bdi>
-      <BotBadge person={person} />
+      <KindBadge person={person} />
       <StatusBadge person={person} />
       {person.name && (
         <span class="handle">

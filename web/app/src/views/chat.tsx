@@ -27,7 +27,7 @@ import { connection, listVersion, raiseList } from '../session.js';
 import { shortTime } from '../times.js';
 import { Timeline } from '../timeline.js';
 import { useMessage, watchNames } from '../watch.js';
-import { Avatar, BotBadge, StatusBadge } from './avatar.js';
+import { Avatar, KindBadge, StatusBadge } from './avatar.js';
 import { Composer } from './composer.js';
 import { IconButton } from './icon.js';
 import { later } from './later.js';
@@ -101,7 +101,7 @@ function Head({ conversation }: { conversation: Conversation }): JSX.Element {
         <span class="head-text">
           <span class="head-title">
             <bdi class="name">{titleOf(conversation)}</bdi>
-            <BotBadge person={other} />
+            <KindBadge person={other} />
             <StatusBadge person={other} />
             {other?.name && !isOwnNotes(conversation) && <bdi class="handle">@{shownHandle(other)}</bdi>}
           </span>
