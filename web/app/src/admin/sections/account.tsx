@@ -9,10 +9,12 @@ import { ActionButton } from '../ui/dialogs.js';
 import { Badge, Facts, Heading, Panel } from '../ui/elements.js';
 import { Placeholder, useResource } from '../ui/resource.js';
 import { actionsFor } from './account_actions.js';
+import { Application, isApplication, ModeBadge } from './application.js';
 import { BotBacklog } from './backlog.js';
 import { Devices, IncomingWebhooks, Tokens } from './credentials.js';
 import { reviewHref } from './grants.js';
 import { OutgoingWebhook } from './outgoing_webhook.js';
+import { WaitingReturn } from './scim_return.js';
 
 export function AccountBadges({ account }: { account: Account }): JSX.Element {
   return (
@@ -20,7 +22,8 @@ export function AccountBadges({ account }: { account: Account }): JSX.Element {
       {account.is_suspended ? <Badge tone="bad">Suspended</Badge> : <Badge tone="good">Active</Badge>}
       {account.is_admin && <Badge>Administrator</Badge>}
       {account.is_bot && <Badge>Bot</Badge>}
-      {account.application && <Badge>Embedded</Badge>}
+      {account.application && <Badge>Guest</Badge>}
+      {isApplication(account) && <ModeBadge bot={account} />}
       {account.has_admin_token && <Badge tone="warning">Admin token</Badge>}
     </span>
   );
@@ -47,6 +50,7 @@ export function AccountPage({ user, ...session }: Session & { user: string }): J
   return (
     <>
       <Heading title={`@${account.handle}`} text={account.name && <bdi>{account.name}</bdi>} />
+      <WaitingReturn account={account} />
       <Panel title="Account" text={isOwn && 'Only another administrator can suspend, delete or demote you.'}>
         <Facts
           values={{
@@ -54,6 +58,7 @@ export function AccountPage({ user, ...session }: Session & { user: string }): J
             Login: loginMethods(account),
             'Identity linked by': account.has_sso && issuerName(account.sso_linked_by),
             'SCIM client': scim && `@${scim.bot.handle ?? scim.bot.id}${scim.is_active ? '' : ' (deactivated)'}`,
+            'SCIM username': scim?.user_name && <bdi>{scim.user_name}</bdi>,
             'SCIM external ID': scim?.external_id,
             Created: dateTime(account.created_ms),
             ID: account.id,
@@ -70,6 +75,7 @@ export function AccountPage({ user, ...session }: Session & { user: string }): J
       </Panel>
       {account.is_bot ? (
         <>
+          {isApplication(account) && <Application bot={account} />}
           <Tokens bot={account} />
           <IncomingWebhooks bot={account} />
           <OutgoingWebhook bot={account} />

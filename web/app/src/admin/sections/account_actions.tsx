@@ -6,6 +6,7 @@ import type { Account, Link } from '../types.js';
 import type { Action, Secret } from '../ui/dialogs.js';
 import { Checkbox, Input } from '../ui/elements.js';
 import { reviewGrants } from './grants.js';
+import { releaseScimName } from './scim_return.js';
 
 const withoutAt = (handle = ''): string => handle.replace(/^@/, '');
 
@@ -107,7 +108,7 @@ const changeName = (account: Account): Action => ({
 const changeRole = (account: Account): Action => ({
   title: account.is_admin ? 'Remove administrator role' : 'Make administrator',
   text: account.is_admin
-    ? `@${account.handle} will lose access to this console. The invitations, reset links, and admin, embed and SCIM tokens that they have issued will end.`
+    ? `@${account.handle} will lose access to this console. The invitations, reset links, and admin, embed, guests and SCIM tokens that they have issued will end.`
     : `@${account.handle} will be able to do everything in this console, including resetting your password.`,
   async run() {
     await send('PUT', `${userPath(account)}/role`, { is_admin: !account.is_admin });
@@ -191,6 +192,7 @@ export function actionsFor(account: Account, { me, settings }: Session): Action[
   }
   if (account.has_sso) actions.push(unlinkIdentity(account));
   if (!account.is_bot) actions.push(account.scim ? unassignScim(account) : assignScim(account, settings.sso_name));
+  if (account.scim?.is_active === false && !account.scim.waiting) actions.push(releaseScimName(account));
   if (account.id === me.id) return actions;
   if (isOrdinary) actions.push(changeRole(account));
   return [...actions, account.is_suspended ? restore(account) : suspend(account), deleteAccount(account)];

@@ -5,10 +5,11 @@ import { useState } from 'preact/hooks';
 import { isGroup, otherOf } from '../../../../sdk/src/base/bytes.js';
 import { botPath, send, userPath } from '../api.js';
 import { dateTime, issuerName } from '../format.js';
-import type { Account, Device, Page } from '../types.js';
+import type { Account, Device, Page, Token } from '../types.js';
 import { ActionButton, type Action } from '../ui/dialogs.js';
 import { Badge, Checkbox, Input, Panel, Table } from '../ui/elements.js';
 import { useResource } from '../ui/resource.js';
+import { confinedText, isApplication, openText } from './application.js';
 
 const scopeHints = {
   'messages:write': 'Send, edit and delete messages, and react.',
@@ -17,7 +18,8 @@ const scopeHints = {
   files: 'Upload and download files.',
   profiles: 'Look up users and edit the bot’s profile.',
   embed: 'Create accounts for an application’s own users, and log them in.',
-  scim: 'Create, rename and suspend accounts for an identity provider.',
+  guests: 'Find, rename, suspend, log out and delete the application’s own users.',
+  scim: 'Manage an identity provider’s accounts and groups.',
   admin: 'Do everything in this console, including taking over accounts.',
 };
 
@@ -78,27 +80,51 @@ export function Devices({ account }: { account: Account }): JSX.Element {
   );
 }
 
+// Only a bot's first embed token chooses the mode, so that replacing a token changes nothing for its guests.
+function ScopeFields({ bot }: { bot: Account }): JSX.Element {
+  const [embeds, setEmbeds] = useState(false);
+  return (
+    <>
+      <fieldset>
+        <legend>Scopes</legend>
+        {Object.entries(scopeHints).map(([scope, hint]) => (
+          <Checkbox
+            key={scope}
+            name={scope}
+            label={scope}
+            hint={hint}
+            onChange={({ currentTarget }) => scope === 'embed' && setEmbeds(currentTarget.checked)}
+          />
+        ))}
+      </fieldset>
+      {embeds && !isApplication(bot) && (
+        <fieldset>
+          <legend>New application</legend>
+          <Checkbox name="confine" label="Confine its guests" hint={confinedText} defaultChecked />
+        </fieldset>
+      )}
+    </>
+  );
+}
+
 const createToken = (bot: Account): Action => ({
   title: 'Create token',
   text: 'Select only the scopes that the program needs.',
   fields: (
     <>
       {nameField}
-      <fieldset>
-        <legend>Scopes</legend>
-        {Object.entries(scopeHints).map(([scope, hint]) => (
-          <Checkbox key={scope} name={scope} label={scope} hint={hint} />
-        ))}
-      </fieldset>
+      <ScopeFields bot={bot} />
     </>
   ),
-  async run({ name, ...checked }) {
+  async run({ name, confine, ...checked }) {
     const scopes = Object.keys(checked);
     if (scopes.length === 0) throw new Error('the token has no scope: select at least one');
-    const { token } = await send<{ token: string }>('POST', `${botPath(bot)}/tokens`, { name, scopes });
+    const body = { name, scopes, ...(confine && { confine: true }) };
+    const { token, is_confined } = await send<Token>('POST', `${botPath(bot)}/tokens`, body);
+    const mode = is_confined ? ' The application is confined.' : ` The application is open. ${openText}`;
     return {
       title: 'Bot token',
-      text: `Anyone with this token can act as @${bot.handle} within its scopes.`,
+      text: `Anyone with this token can act as @${bot.handle} within its scopes.${scopes.includes('embed') ? mode : ''}`,
       value: token,
       example: `curl -H 'Authorization: Bearer ${token}' '${location.origin}/v1/me'`,
     };

@@ -26,7 +26,9 @@ const kindOf = ({ kind }: Grant): string => kindNames[kind] ?? kind;
 const titleOf = (grant: Grant): string =>
   [kindOf(grant), grant.name && `“${grant.name}”`, grant.account && `of @${grant.account}`].filter(Boolean).join(' ');
 const canBeKept = ({ kind, scopes }: Grant): boolean =>
-  kind === 'invitation' || kind === 'reset_link' || ['admin', 'embed', 'scim'].some((scope) => scopes.includes(scope));
+  kind === 'invitation' ||
+  kind === 'reset_link' ||
+  ['admin', 'embed', 'guests', 'scim'].some((scope) => scopes.includes(scope));
 
 export const reviewHref = ({ id, handle }: User): string => hrefOf('grants', { issuer: handle ?? `id:${id}` });
 
@@ -133,7 +135,7 @@ export function Grants(): JSX.Element {
       <Heading
         title={issuer ? `Issued by ${issuer.startsWith('id:') ? issuer : `@${issuer}`}` : 'Grants'}
         text={
-          'Invitations, reset links, and admin, embed and SCIM tokens end when their issuer loses the administrator role, unless you ' +
+          'Invitations, reset links, and admin, embed, guests and SCIM tokens end when their issuer loses the administrator role, unless you ' +
           'keep them. Other tokens, webhooks and linked identities stay valid until you revoke them.'
         }
       />

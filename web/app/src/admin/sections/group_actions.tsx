@@ -80,10 +80,35 @@ const unsetClaim = (group: ManagedGroup): Action => ({
   },
 });
 
+const assignScim = (group: ManagedGroup): Action => ({
+  title: 'Assign to SCIM',
+  text: `The SCIM client will be able to add and remove its users, who can read the group’s ${readable(group)} messages.`,
+  fields: (
+    <>
+      <Input name="bot" label="Bot" hint="The bot whose token the identity provider uses." required />
+      <Input name="display_name" label="Name at the provider (optional)" hint="The default is the group’s title." />
+    </>
+  ),
+  async run({ bot = '', display_name }) {
+    await send('PUT', `${pathOf(group)}/scim`, { bot: bot.replace(/^@/, ''), display_name });
+    return 'The group is now managed through SCIM.';
+  },
+});
+
+const unassignScim = (group: ManagedGroup): Action => ({
+  title: 'Unassign from SCIM',
+  text: 'The identity provider will no longer add or remove members. The present members and the history stay.',
+  isDestructive: true,
+  async run() {
+    await send('DELETE', `${pathOf(group)}/scim`);
+    return 'The group is no longer managed through SCIM.';
+  },
+});
+
 // Returns the actions that change who joins the group automatically.
 export function ruleActions(group: ManagedGroup, session: Session): Action[] {
   const actions = [group.is_default ? unsetDefault(group) : setDefault(group, session)];
   if (group.claim_value) actions.push(unsetClaim(group));
   else if (session.settings.sso_name) actions.push(setClaim(group));
-  return actions;
+  return [...actions, group.scim_client ? unassignScim(group) : assignScim(group)];
 }

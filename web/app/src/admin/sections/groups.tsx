@@ -20,6 +20,7 @@ function GroupBadges({ group }: { group: ManagedGroup }): JSX.Element {
       {group.is_full && <Badge tone="bad">Full</Badge>}
       {group.is_default && <Badge>Default</Badge>}
       {group.claim_value && <Badge>Follows a claim</Badge>}
+      {group.scim_client && <Badge>Follows SCIM</Badge>}
     </span>
   );
 }
@@ -76,6 +77,7 @@ function GroupPage({ id, ...session }: Session & { id: string }): JSX.Element {
             Status: <GroupBadges group={group} />,
             Owner: <UserLink user={group.owner} />,
             'Claim value': group.claim_value && <bdi>{group.claim_value}</bdi>,
+            'SCIM client': group.scim_client && <UserLink user={group.scim_client} />,
             History: group.shows_history ? 'Visible to new members' : 'Hidden from new members',
             Created: dateTime(group.created_ms),
             ID: group.id,
