@@ -16,7 +16,7 @@ const agent = await server.register('agent');
 await server.admin('POST', '/v1/admin/bots', { handle: 'shop' });
 const { token } = await until(() =>
   server
-    .admin<{ token: string }>('POST', '/v1/admin/bots/shop/tokens', { scopes: ['embed', 'groups'] })
+    .admin<{ token: string }>('POST', '/v1/admin/bots/shop/tokens', { scopes: ['embed', 'groups'], confine: true })
     .catch(() => undefined),
 );
 const env = { CHASQUI_SERVER: server.url, CHASQUI_TOKEN: token, SUPPORT_AGENT: 'agent', PORT: port };
@@ -66,6 +66,18 @@ test('a_message_stays_visible_while_the_server_is_down', async () => {
   await shows(page, 'Sending: anyone?');
   await server.start();
   await shows(page, 'You: anyone?');
+  await page.close();
+});
+
+test('the_page_shows_why_the_chat_has_ended', async () => {
+  const page = await browser.newPage();
+  await page.goto(shopUrl);
+  const [{ from }] = await Promise.all([agent.once('message', ({ text }) => text === 'spam'), chat(page, 'spam')]);
+  await server.admin('POST', `/v1/admin/users/${from.handle}/suspend`, {});
+  await page.getByRole('alert').getByText('you were logged out').waitFor();
+  assert.deepEqual(await page.evaluate(() => indexedDB.databases()), []);
+  await page.reload();
+  await page.getByRole('alert').getByText('your account is suspended').waitFor();
   await page.close();
 });
 

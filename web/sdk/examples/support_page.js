@@ -1,14 +1,16 @@
 // The page of support_backend.js. It gets a new login whenever the previous one has expired.
 import { Account } from '@chasqui/client';
 
-const [list, form, input] = ['ul', 'form', 'input'].map((tag) => document.querySelector(tag));
+const [list, notice, form, input] = ['ul', 'p', 'form', 'input'].map((tag) => document.querySelector(tag));
 const item = (textContent) => Object.assign(document.createElement('li'), { textContent });
 
 async function chat() {
   const response = await fetch('/chat-login', { method: 'POST' });
+  if (response.status === 403) throw new Error('your account is suspended');
   if (!response.ok) throw new Error(`the login failed with status ${response.status}`);
   const { server, user, token, conversation } = await response.json();
-  const account = await Account.loginEmbedded({ server, token, store: `support-${user}` });
+  const store = `support-${user}`;
+  const account = await Account.loginEmbedded({ server, token, store });
   const support = await account.conversation(conversation);
   async function render() {
     const messages = (await support.history({ limit: 100 })).filter(({ text }) => text);
@@ -26,14 +28,19 @@ async function chat() {
     render();
   };
   input.disabled = false;
-  const { cause, reason } = account.ended ?? (await Promise.all([account.once('ended'), render()]))[0];
+  render().catch(console.error);
+  const { cause, reason } = account.ended ?? (await account.once('ended'));
   input.disabled = true;
   await account.close({ timeoutMs: 0 });
-  if (cause !== 'expired') throw new Error(reason);
+  if (cause === 'expired') return;
+  if (cause !== 'revoked') throw new Error(reason);
+  await Account.forget({ store });
+  list.replaceChildren();
+  throw new Error('you were logged out');
 }
 
 try {
   for (;;) await chat();
 } catch (error) {
-  list.append(item(`The chat has stopped: ${error.message}`));
+  notice.textContent = `The chat has ended: ${error.message}`;
 }
