@@ -18,6 +18,7 @@ import {
   allScopes,
   hashOf,
   logIn,
+  logInEmbedded,
   newAdmin,
   newBot,
   newHandle,
@@ -90,6 +91,7 @@ test('provisioning_and_single_sign_on_create_no_deleted_or_invalid_username', as
   assertHas(await signOn(server, { sub: newHandle(), preferred_username: '.dotted' }), { handle: 'dotted' });
 });
 
+const shop = await newBot(operator, ['embed', 'guests']);
 const nameFor = (applies: boolean) => (applies ? 'An\u001ba' : 'Ana');
 testGuard('no_route_stores_a_control_character_in_a_display_name', 'INVALID_ARGUMENT', nameFor, {
   set_profile_frame: (name) => frame(ana, { case: 'setProfile', value: { name } }, 'profileSet'),
@@ -98,6 +100,8 @@ testGuard('no_route_stores_a_control_character_in_a_display_name', 'INVALID_ARGU
   ...administered('create_user', (caller, name) => caller.call('create_user', { handle: newHandle(), name })),
   ...administered('create_bot', (caller, name) => caller.call('create_bot', { handle: newHandle(), name })),
   ...administered('set_user_name', (caller, name) => caller.call('set_user_name', { user: ana.handle, name })),
+  log_in_embedded: (name) => logInEmbedded(shop, 'ana', { name }),
+  rename_guest: async (name) => shop.call('rename_guest', { user: (await logInEmbedded(shop)).handle, name }),
   // The login succeeds, because the user cannot correct the provider's name.
   sso_login: async (name) => {
     const me = await (await signOn(server, { sub: newHandle(), name })).call('get_me');
@@ -141,6 +145,10 @@ testGuard('no_route_gives_a_bot_a_login_or_a_role', 'FAILED_PRECONDITION', accou
   ...administered('set_admin', (caller, user) => caller.call('set_admin', { user, is_admin: true })),
 });
 testGuard('no_route_gives_a_person_a_token', 'FAILED_PRECONDITION', (applies) => accountOfKind(!applies), botGrants);
+testGuard('no_route_confines_a_person', 'FAILED_PRECONDITION', (applies) => accountOfKind(!applies), {
+  set_confinement: (user) => admin.call('set_confinement', { user, is_confined: true }),
+  create_token: (user) => admin.call('create_token', { user, scopes: ['embed'], confine: true }),
+});
 testGuard('no_route_gives_a_suspended_bot_a_token', 'FAILED_PRECONDITION', (is) => suspendedIf(is, true), botGrants);
 testGuard('no_route_resets_a_suspended_account', 'FAILED_PRECONDITION', (is) => suspendedIf(is, false), issueReset);
 

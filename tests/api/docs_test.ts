@@ -45,6 +45,7 @@ test('the_curl_examples_work', async () => {
 
 test('the_embedded_login_example_works', async () => {
   assert.match(await shell(...examples('embedded_chat.md', 'sh')), /"handle":"guest__[0-9a-f]{16}","token":/);
+  assert((await new Operator(server).call('get_user', { user: 'shop' })).is_confined);
 });
 
 test('the_bot_examples_work', async (t) => {

@@ -42,7 +42,7 @@ test('an_id_names_one_account_of_one_application', async () => {
 
 test('an_invalid_request_creates_nothing', async () => {
   const shop = await newShop();
-  const invalid = [{ expires_in_s: 0 }, { expires_in_s: 3601 }, { name: 'x'.repeat(300) }, { is_admin: true }];
+  const invalid = [{ expires_in_s: 0 }, { expires_in_s: 3601 }, { name: 'An\u001ba' }, { is_admin: true }];
   for (const members of [...invalid, { external_id: '' }, { external_id: 'x'.repeat(257) }])
     await fails(logInEmbedded(shop, 'customer', members), 400);
   assert.deepEqual(await operator.list('list_audit', { actor: shop.handle }), []);
@@ -54,6 +54,8 @@ test('the_application_sets_the_display_name', async () => {
     [{ name: 'Ana' }, 'Ana'],
     [{}, 'Ana'],
     [{ name: 'Ana Quispe' }, 'Ana Quispe'],
+    [{ name: 'Ana\tVega' }, 'Ana Vega'],
+    [{ name: 'ñ'.repeat(300) }, 'ñ'.repeat(64)],
   ] as const)
     assertHas(await (await logInEmbedded(shop, 'ana', members)).call('get_me'), { name });
 });

@@ -21,6 +21,7 @@ import {
   allScopes,
   hashOf,
   logIn,
+  logInEmbedded,
   newAdmin,
   newBot,
   newHandle,
@@ -92,6 +93,7 @@ const access = (scope?: string) => (allowed: Caller[], status: number) => ({ sco
 const [reading, writing, groups] = [access('messages:read'), access('messages:write'), access('groups')];
 const [files, profiles, unscoped] = [access('files'), access('profiles'), access()];
 const admins = (status: number) => access('admin')(['admin', 'botWithScope'], status);
+const applications = (status: number) => access('guests')(['botWithScope'], status);
 const scimClients = (status: number) => access('scim')(['botWithScope'], status);
 
 const poll = { question: 'When?', options: ['Now', 'Later'] };
@@ -121,6 +123,16 @@ const aReport = async () => {
 const aScimUser = async () => ({ id: (await new ScimClient(scimBot).create({ userName: newHandle() })).id });
 const toScimUser = (method: string, body: () => object) => async (caller: Client) =>
   caller.raw(method, `${scimPath}/Users/${(await aScimUser()).id}`, JSON.stringify(body()));
+const aScimGroup = async () => ({ id: (await new ScimClient(scimBot).createGroup(newHandle())).id });
+const toScimGroup = (method: string, body: () => object) => async (caller: Client) =>
+  caller.raw(method, `${scimPath}/Groups/${(await aScimGroup()).id}`, JSON.stringify(body()));
+const aWaitingReturn = async () => {
+  const [scim, user] = [new ScimClient(scimBot), await aScimUser()];
+  await scim.setActive(user, false);
+  await fails(scim.patch(user, { op: 'replace', value: { active: true, externalId: newHandle() } }), 409);
+  return { user: `id:${user.id}` };
+};
+const aGuest = async () => ({ user: (await logInEmbedded(bot)).handle });
 const aSubscription = () => ({
   endpoint: `${endpoint.origin}/push`,
   keys: { p256dh: createECDH('prime256v1').generateKeys('base64url'), auth: randomBytes(16).toString('base64url') },
@@ -274,6 +286,13 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   get_me: unscoped([...accounts, 'botWithoutScope'], 200),
   log_out: { ...unscoped([...accounts, 'botWithoutScope'], 204), input: logOutSpare },
   log_in_embedded: { ...access('embed')(['botWithScope'], 201), input: () => ({ external_id: 'customer-1' }) },
+  find_guest: { ...applications(200), input: () => ({ external_id: 'customer-1' }) }, // log_in_embedded creates it.
+  rename_guest: { ...applications(204), input: async () => ({ ...(await aGuest()), name: 'Ana' }) },
+  suspend_guest: { ...applications(204), input: aGuest },
+  restore_guest: { ...applications(204), input: aGuest },
+  log_out_guest: { ...applications(204), input: aGuest },
+  delete_guest: { ...applications(204), input: aGuest },
+  set_confinement: { ...admins(204), input: async () => ({ ...(await aBot()), is_confined: true }) },
   edit_profile: { ...profiles(accounts, 204), input: () => ({ name: 'Ana' }) },
   search_directory: profiles(accounts, 200),
   get_profile: { ...profiles(accounts, 200), input: () => ({ user: bystander.handle }) },
@@ -353,6 +372,18 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
     input: toScimUser('PATCH', () => ({ Operations: [{ op: 'replace', path: 'active', value: false }] })),
   },
   delete_scim_user: { ...scimClients(204), input: aScimUser },
+  list_scim_groups: scimClients(200),
+  create_scim_group: {
+    ...scimClients(201),
+    input: (caller) => caller.raw('POST', `${scimPath}/Groups`, JSON.stringify({ displayName: newHandle() })),
+  },
+  get_scim_group: { ...scimClients(200), input: aScimGroup },
+  replace_scim_group: { ...scimClients(200), input: toScimGroup('PUT', () => ({ displayName: newHandle() })) },
+  patch_scim_group: {
+    ...scimClients(200),
+    input: toScimGroup('PATCH', () => ({ Operations: [{ op: 'remove', path: 'members' }] })),
+  },
+  delete_scim_group: { ...scimClients(204), input: aScimGroup },
   get_scim_features: scimClients(200),
   list_scim_types: scimClients(200),
   get_scim_type: { ...scimClients(200), input: () => ({ id: 'User' }) },
@@ -363,6 +394,10 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
     input: async () => ({ ...(await aUser()), bot: scimBot.handle, external_id: newHandle() }),
   },
   unassign_scim: { ...admins(204), input: aUser },
+  approve_scim_return: { ...admins(204), input: aWaitingReturn },
+  release_scim_name: { ...admins(204), input: aWaitingReturn },
+  assign_scim_group: { ...admins(204), input: () => ({ conversation, bot: scimBot.handle }) },
+  unassign_scim_group: { ...admins(204), input: () => ({ conversation }) },
 
   unlink_identity: { ...admins(204), input: aUser },
   unlink_own_identity: { ...unscoped(people, 204), input: () => ({ password }) },

@@ -11,7 +11,7 @@ import { assertHas, pluck } from './harness/assertions.ts';
 import { Client, fails } from './harness/client.ts';
 import { Endpoint } from './harness/endpoint.ts';
 import { newLink, redeemLink } from './harness/frames.ts';
-import { accountOf, ScimClient } from './harness/scim.ts';
+import { accountOf, ScimClient, untilMembers } from './harness/scim.ts';
 import { Server } from './harness/server.ts';
 import { logIn, logInEmbedded, newAdmin, newBot, newToken, password, register } from './harness/users.ts';
 
@@ -42,6 +42,12 @@ const [customer, loggedOut] = [await logInEmbedded(shop, 'kept'), await logInEmb
 await admin.call('set_admin', { user: deleted.handle, is_admin: false });
 const scim = new ScimClient(await newBot(admin, ['scim']));
 const leaver = await scim.create({ userName: 'leaver' });
+const [kiosk, forum, groupsBot] = [await newBot(admin, ['embed']), await newBot(admin, ['embed']), await newBot(admin, ['scim'])];
+const groups = new ScimClient(groupsBot);
+const [removed, added] = [await groups.create({ userName: 'removed' }), await groups.create({ userName: 'added' })];
+const [changedGroup, deletedGroup] = [await groups.createGroup('Sales', removed), await groups.createGroup('Old', added)];
+await untilMembers(admin, changedGroup, groupsBot, removed);
+await untilMembers(admin, deletedGroup, groupsBot, added);
 await server.restart({ 'accounts.registration': 'invite' });
 await backup('create', '--data-dir', server.data);
 
@@ -80,6 +86,13 @@ await admin.call('delete_user', { user: deleted.handle });
 await loggedOut.call('log_out');
 const lostCustomer = await logInEmbedded(shop, 'lost');
 await admin.call('suspend_user', { user: (await logInEmbedded(shop, 'abusive')).handle });
+await admin.call('set_confinement', { user: kiosk.handle, is_confined: true });
+await admin.call('create_token', { user: forum.handle, scopes: ['embed'], confine: true });
+await groups.send('DELETE', `/Groups/${deletedGroup.id}`);
+await groups.patchGroup(changedGroup, { op: 'replace', value: { displayName: 'Export', members: [{ value: added.id }] } });
+const laterGroup = await groups.createGroup('Sales', removed);
+await untilMembers(admin, changedGroup, groupsBot, added);
+await untilMembers(admin, laterGroup, groupsBot, removed);
 const auditLog = await admin.list('list_audit');
 const lastChangeMs = Date.now();
 await until('the changes are archived', async () => {
@@ -98,7 +111,9 @@ await restoreTo((server.data = temporaryFolder()));
 await server.restart();
 
 test('the_audit_log_is_complete_and_records_the_restore', async () => {
-  const [restore, ...earlier] = await admin.list('list_audit');
+  const entries = await admin.list('list_audit');
+  // After the restore, SCIM groups add their members again.
+  const [restore, ...earlier] = entries.slice(entries.findIndex(({ action }) => action !== 'group.add'));
   assert.deepEqual(earlier, auditLog);
   assert(pluck(earlier, 'action').includes('totp.enable'));
   assert.equal(restore?.action, 'backup.restore');
@@ -124,6 +139,21 @@ test('a_scim_client_finds_the_user_that_it_deactivated_and_can_reactivate_them',
   assert.deepEqual(await scim.find('userName eq "former"'), [leaver.id]);
   assert.deepEqual(pluck((await scim.list('')).Resources, 'active'), [false]);
   assertHas(accountOf(await scim.setActive(leaver, true)), { suspended: false });
+});
+
+test('chats_follow_the_latest_state_of_their_scim_groups', async () => {
+  for (const [group, title, member] of [[changedGroup, 'Export', added], [laterGroup, 'Sales', removed]] as const) {
+    assert.deepEqual(await groups.find(`displayName eq "${title}"`, '/Groups'), [group.id]);
+    await untilMembers(admin, group, groupsBot, member);
+    await until('the title follows', async () => (await admin.call('get_managed_group', { conversation: group.id })).title === title);
+  }
+  await fails(groups.send('GET', `/Groups/${deletedGroup.id}`), 404);
+  await untilMembers(admin, deletedGroup, groupsBot, added);
+});
+
+test('an_application_that_was_confined_later_stays_confined', async () => {
+  for (const application of [kiosk, forum]) await fails((await logInEmbedded(application)).createGroup(), 403, 'CONFINED');
+  assertHas(await customer.call('get_me'), { is_confined: false });
 });
 
 test('ended_grants_stay_ended_even_if_their_issuer_is_promoted_again', async () => {

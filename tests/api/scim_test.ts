@@ -8,7 +8,7 @@ import { URI } from 'otpauth';
 import { assertHas, pluck } from './harness/assertions.ts';
 import { fails, Operator, type Schemas } from './harness/client.ts';
 import { signOn, startProvider } from './harness/provider.ts';
-import { accountOf, ScimClient, scimPath, userSchema } from './harness/scim.ts';
+import { accountOf, failsAs, groupSchema, ScimClient, scimPath, userSchema } from './harness/scim.ts';
 import { Server } from './harness/server.ts';
 import { newAdmin, newBot, newHandle, newToken, password, register } from './harness/users.ts';
 
@@ -21,11 +21,6 @@ const scim = new ScimClient(bot);
 const enterprise = 'urn:ietf:params:scim:schemas:extension:enterprise:2.0:User';
 const newPerson = () => ({ userName: `${newHandle('staff')}@example.org`, externalId: randomUUID() });
 const logIn = ({ externalId }: { externalId?: string }) => signOn(server, { sub: randomUUID(), oid: externalId });
-
-async function failsAs(call: Promise<unknown>, status: number, scimType?: string): Promise<void> {
-  const error = (await fails(call, status)) as unknown as Schemas['ScimError'];
-  assertHas(error, { schemas: ['urn:ietf:params:scim:api:messages:2.0:Error'], status: String(status), scimType });
-}
 
 test('the_requests_of_entra_id_take_a_person_from_hiring_to_leaving', async () => {
   const person = newPerson();
@@ -149,6 +144,7 @@ test('a_client_reaches_no_account_that_it_was_not_given', async () => {
     await failsAs(other.send('PUT', `/Users/${id}`, newPerson()), 404);
     for (const method of ['GET', 'DELETE']) await failsAs(other.send(method, `/Users/${id}`), 404);
   }
+  assert.deepEqual(await other.find(`id eq "${own.id}"`), []);
   assertHas(await other.list(''), { totalResults: 0 });
   for (const name of [local.handle, person.userName]) assert.deepEqual(await other.find(`userName eq "${name}"`), []);
   for (const externalId of ['first at the login', person.externalId])
@@ -223,27 +219,41 @@ test('a_refused_request_names_its_fault_and_changes_nothing', async () => {
     await failsAs(scim.patch(user, { op: 'add', path: 'name.givenName', value: 'Ana' }, operation), status, type);
   assert.deepEqual(await scim.send('GET', `/Users/${user.id}`), user);
   await failsAs(scim.send('POST', '/Users', '{"userName":'), 400, 'invalidSyntax');
+  for (const path of ['/Users', '/Groups'])
+    assert.match(await failsAs(scim.send('POST', path, '{\n"id": ?}'), 400, 'invalidSyntax'), /line 2, column 7: \w/);
   for (const missing of ['userName', 'externalId'])
     await failsAs(scim.create({ ...newPerson(), [missing]: undefined }), 400, 'invalidValue');
   for (const filter of ['', 'userName co "a"', 'title eq "a"', 'userName eq "a', 'userName eq "a" or userName eq "b"'])
     await failsAs(scim.find(filter), 400, 'invalidFilter');
-  const groups = await fetch(`${server.url}${scimPath}/Groups`);
-  const refusal = (await groups.json()) as Schemas['ScimError'];
-  assertHas(refusal, { status: '404' });
-  assert.match(refusal.detail, /turn off group provisioning/);
+  const bulk = await fetch(`${server.url}${scimPath}/Bulk`);
+  assertHas((await bulk.json()) as Schemas['ScimError'], { status: '404' });
 });
 
-test('discovery_describes_the_user_resource', async () => {
+test('a_filter_selects_an_email_address_and_a_query_selects_attributes', async () => {
+  const user = await scim.create({ ...newPerson(), displayName: 'Ana', emails: [{ value: 'ana@example.org' }] });
+  const keysFor = async (query: string) => Object.keys(await scim.send('GET', `/Users/${user.id}?${query}`)).sort();
+  assert.deepEqual(await keysFor(`attributes=USERNAME,${userSchema}:emails.value`), ['emails', 'id', 'schemas', 'userName']);
+  const others = Object.keys(user).filter((key) => key !== 'emails');
+  assert.deepEqual(await keysFor('excludedAttributes=emails,id'), others.sort());
+  const { Resources } = await scim.list(`attributes=userName&filter=id eq "${user.id}"`);
+  assert.deepEqual(Resources, [{ schemas: user.schemas, id: user.id, userName: user.userName }]);
+
+  const remove = (address: string) => scim.patch(user, { op: 'remove', path: `emails[value eq "${address}"]` });
+  assertHas(await remove('other@example.org'), { emails: user.emails });
+  assertHas(await remove('Ana@example.org'), { emails: undefined });
+});
+
+test('discovery_describes_users_and_groups', async () => {
   const features = await scim.send<{ patch: object; bulk: { supported: boolean } }>('GET', '/ServiceProviderConfig');
   assert.deepEqual([features.patch, features.bulk.supported], [{ supported: true }, false]);
   for (const [path, ids] of [
-    ['/ResourceTypes', ['User']],
-    ['/Schemas', [userSchema, 'urn:chasqui:scim:2.0:User']],
+    ['/ResourceTypes', ['User', 'Group']],
+    ['/Schemas', [userSchema, 'urn:chasqui:scim:2.0:User', groupSchema]],
   ] as const) {
     const { Resources } = await scim.send<{ Resources: { id: string }[] }>('GET', path);
     assert.deepEqual(pluck(Resources, 'id'), ids);
     for (const resource of Resources) assert.deepEqual(await scim.send('GET', `${path}/${resource.id}`), resource);
-    await failsAs(scim.send('GET', `${path}/Group`), 404);
+    await failsAs(scim.send('GET', `${path}/Device`), 404);
   }
 });
 

@@ -36,9 +36,9 @@ class Organization(Deployment):
     def admin_objects(self, *arguments: object) -> list[Any]:
         return self.objects("ana", "admin", *arguments)
 
-    def http(self, path: str, token: str = "", body: object = None) -> tuple[int, bytes]:
+    def http(self, path: str, token: str = "", body: object = None, method: str | None = None) -> tuple[int, bytes]:
         headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token.strip()}"} if token else {})
-        request = urllib.request.Request(self.url() + path, json.dumps(body).encode() if body else None, headers)
+        request = urllib.request.Request(self.url() + path, json.dumps(body).encode() if body else None, headers, method=method)
         try:
             with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as response:
                 return response.status, response.read()

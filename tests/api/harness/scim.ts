@@ -1,15 +1,43 @@
 // A SCIM client. Like all other responses, these are validated against the OpenAPI document.
-import { bodyOf, type Client, type Schemas } from './client.ts';
+import { until } from '../../harness/node/until.mjs';
+import { assertHas, pluck } from './assertions.ts';
+import { bodyOf, type Client, fails, type Schemas } from './client.ts';
 
 export const scimPath = '/v1/scim/v2';
 export const userSchema = 'urn:ietf:params:scim:schemas:core:2.0:User';
+export const groupSchema = 'urn:ietf:params:scim:schemas:core:2.0:Group';
+const patchSchema = 'urn:ietf:params:scim:api:messages:2.0:PatchOp';
 
-export type ScimUser = Schemas['ScimUser'] & { id: string };
+export interface Resource {
+  id: string;
+}
+export type ScimGroup = Schemas['ScimGroup'] & Resource;
+export type ScimUser = Schemas['ScimUser'] & Resource;
 
 export const accountOf = (user: ScimUser) => {
   const { handle = '', suspended } = user['urn:chasqui:scim:2.0:User'] ?? {};
   return { handle, suspended };
 };
+
+export const references = (...users: Resource[]) => users.map(({ id }) => ({ value: id }));
+
+// Returns the error's detail.
+export async function failsAs(call: Promise<unknown>, status: number, scimType?: string): Promise<string> {
+  const error = (await fails(call, status)) as unknown as Schemas['ScimError'];
+  assertHas(error, { schemas: ['urn:ietf:params:scim:api:messages:2.0:Error'], status: String(status), scimType });
+  return error.detail;
+}
+
+// A chat can follow its SCIM group after the response, and may not exist until then.
+export async function untilMembers(admin: Client, group: Resource, ...members: Resource[]): Promise<void> {
+  const expected = pluck(members, 'id').sort().join();
+  await until(`the chat has the members ${expected}`, async () => {
+    const response = await admin.attempt('get_managed_group', { conversation: group.id });
+    if (response.status === 404) return false;
+    const users = pluck((await bodyOf<Schemas['ManagedGroup']>(response)).members, 'user');
+    return pluck(users, 'id').sort().join() === expected;
+  });
+}
 
 export class ScimClient {
   constructor(readonly caller: Client) {}
@@ -28,8 +56,19 @@ export class ScimClient {
   }
 
   patch({ id }: { id: string }, ...Operations: object[]): Promise<ScimUser> {
-    const schemas = ['urn:ietf:params:scim:api:messages:2.0:PatchOp'];
-    return this.send('PATCH', `/Users/${id}`, { schemas, Operations });
+    return this.send('PATCH', `/Users/${id}`, { schemas: [patchSchema], Operations });
+  }
+
+  createGroup(displayName: string, ...members: Resource[]): Promise<ScimGroup> {
+    return this.send('POST', '/Groups', { schemas: [groupSchema], displayName, members: references(...members) });
+  }
+
+  patchGroup({ id }: Resource, ...Operations: object[]): Promise<ScimGroup> {
+    return this.send('PATCH', `/Groups/${id}`, { schemas: [patchSchema], Operations });
+  }
+
+  changeMembers(group: Resource, op: 'add' | 'remove' | 'replace', ...members: Resource[]): Promise<ScimGroup> {
+    return this.patchGroup(group, { op, path: 'members', value: references(...members) });
   }
 
   setActive(user: { id: string }, active: boolean): Promise<ScimUser> {
@@ -41,7 +80,8 @@ export class ScimClient {
   }
 
   // Returns the IDs.
-  async find(filter: string): Promise<(string | undefined)[]> {
-    return (await this.list(`filter=${encodeURIComponent(filter)}`)).Resources.map(({ id }) => id);
+  async find(filter: string, path = '/Users'): Promise<string[]> {
+    const page = await this.send<{ Resources: Resource[] }>('GET', `${path}?filter=${encodeURIComponent(filter)}`);
+    return pluck(page.Resources, 'id');
   }
 }

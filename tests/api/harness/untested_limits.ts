@@ -35,6 +35,9 @@ export const untestedLimits = [
   `partial_text_ms partial_text_repeat_ms`,
   // Only the SCIM routes can reach these, and scim_test.ts tries them.
   `scim_token_burst scim_token_refill_ms`,
+  // Only confined applications can reach these, and guests_test.ts tries them.
+  `upload_guest_burst_mib upload_guest_refill_ms upload_application_burst_mib upload_application_refill_ms
+  signup_application_burst signup_application_refill_ms`,
   // The general limit can override these, so limits_test.ts tries them outside its table.
   `sso_address_burst sso_address_refill_ms`,
   // Clients apply these to themselves.

@@ -15,7 +15,7 @@ import { bodyOf, Client, Operator, type Schemas } from './client.ts';
 import type { Server } from './server.ts';
 
 export const password = 'a long password';
-export const allScopes = ['messages:read', 'messages:write', 'groups', 'files', 'profiles', 'embed', 'admin'];
+export const allScopes = ['messages:read', 'messages:write', 'groups', 'files', 'profiles', 'embed', 'guests', 'admin'];
 
 let handleCount = 0;
 export const newHandle = (prefix = 'user'): string => `${prefix}_${++handleCount}`;
