@@ -33,8 +33,9 @@ void collect_users(google::protobuf::Message& root, std::vector<User*>& users, s
     google::protobuf::Message* message = open.back();
     open.pop_back();
     if (message->GetDescriptor() == User::descriptor()) users.push_back(static_cast<User*>(message));
-    if (message->GetDescriptor() == Event::descriptor() && !static_cast<Event*>(message)->has_change()) {
+    if (message->GetDescriptor() == Event::descriptor()) {
       for (const User& user : static_cast<Event*>(message)->users()) mentions.push_back(&user);
+      for (const User& user : static_cast<Event*>(message)->invited().array()) mentions.push_back(&user);
     }
     const auto& reflection = *message->GetReflection();
     std::vector<const google::protobuf::FieldDescriptor*> fields;
@@ -48,13 +49,13 @@ void collect_users(google::protobuf::Message& root, std::vector<User*>& users, s
   }
 }
 
-// A sender can mention any ID, so a confined guest could otherwise look anybody up.
+// An event can mention, invite or ban any ID, so a confined guest could otherwise look anybody up.
 Task<> drop_hidden_mentions(Call& call, const std::vector<const User*>& mentions, std::vector<User*>& users) {
   std::set<UserId> distinct;
   for (const User* mention : mentions) distinct.emplace(mention->id());
   std::vector<UserId> named(distinct.begin(), distinct.end());
   const std::vector<UserId> hidden =
-      co_await find_outsiders(call, std::move(named), confinement::Tie::Past, MonoTime());
+      co_await find_outsiders(call, std::move(named), confinement::Tie::Past, call.now().mono);
   const std::set<const User*> is_mention(mentions.begin(), mentions.end());
   std::erase_if(users, [&](const User* user) {
     return is_mention.contains(user) && std::ranges::binary_search(hidden, UserId(user->id()));

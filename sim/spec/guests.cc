@@ -90,13 +90,15 @@ void conceal_mentions(const State& state, UserId reader, Message& response) {
   if (!is_confined(state, reader)) return;
   std::vector<api::Event*> events;
   collect_messages(response, events);
+  const auto conceal = [&](api::User& user) {
+    const std::uint64_t id = user.id();
+    if (may_know_of(state, reader, UserId(id))) return;
+    user.Clear();
+    user.set_id(id);
+  };
   for (api::Event* event : events) {
-    for (api::User& user : *event->mutable_users()) {
-      const std::uint64_t id = user.id();
-      if (event->has_change() || may_know_of(state, reader, UserId(id))) continue;
-      user.Clear();
-      user.set_id(id);
-    }
+    std::ranges::for_each(*event->mutable_users(), conceal);
+    if (event->has_invited()) std::ranges::for_each(*event->mutable_invited()->mutable_array(), conceal);
   }
 }
 

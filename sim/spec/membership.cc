@@ -125,11 +125,13 @@ void follow_scim_members(State& state, const ConversationId& id, const std::set<
   const GroupModel& group = *state.model.group(id);
   client::GroupChange addition;
   bool has_joined = false;
+  const Account* owner = nullptr;
   for (const auto& [user, account] : state.accounts) {
     const bool was_listed = std::ranges::count(scim.shown.members(), user.value()) > 0;
     if ((scim.unsettled.erase(user) == 0 && was_listed == wanted.contains(user)) || account.is_deleted) continue;
     if (!wanted.contains(user)) {
-      if (!leave_automatically(state, account, id, scim.bot)) scim.unsettled.insert(user);
+      if (group.owner() == user) owner = &account;
+      if (group.owner() != user) leave_automatically(state, account, id);
     } else if (group.size() > 0 && group.banned().contains(user)) {
       audit_job(state, "group.add_failed", id);
       scim.unsettled.insert(user);
@@ -140,6 +142,7 @@ void follow_scim_members(State& state, const ConversationId& id, const std::set<
   }
   if (addition.has_add() && change_as(state, server_user, id, addition)) audit_job(state, "group.add", id);
   if (has_joined && replace_suspended_owner(state, id) != nullptr) audit_job(state, "group.owner", id);
+  if (owner != nullptr && !leave_automatically(state, *owner, id, scim.bot)) scim.unsettled.insert(owner->id);
   scim.shown.clear_members();
   for (const UserId user : wanted) scim.shown.add_members(user.value());
   scim.shown.set_modified_ms(state.now_ms);

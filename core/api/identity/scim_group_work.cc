@@ -16,6 +16,7 @@
 #include "core/api/groups/automatic_members.h"
 #include "core/api/groups/scim_group_records.h"
 #include "core/api/users.h"
+#include "core/shard/group.h"
 #include "core/shard/group_work.h"
 
 namespace chasqui::api {
@@ -25,8 +26,14 @@ std::string scim_progress_key(ConversationId id) {
   return shard::record_key(ShardId(0), Table::Work, "scim-applied/" + id.str());
 }
 
+Task<> store_scim_progress(Call& call, ConversationId id, const records::ScimProgress& progress) {
+  records::Record record;
+  *record.mutable_scim_progress() = progress;
+  co_await call.ask(write_record(scim_progress_key(id), record.SerializeAsString()));
+}
+
 // The bot creates and renames its own groups as a member. A refusal means that it has lost that right.
-Task<> follow_scim_title(Call& call, const StoredScimGroup& known, const std::string& applied_name) {
+Task<> follow_scim_title(Call& call, const StoredScimGroup& known, records::ScimProgress& progress) {
   if (!known.id.is_group_of(known.client())) co_return;
   const ManagedGroupRow conversation = co_await read_managed_group(call, known.id);
   const std::string title = first_characters(known.group.display_name(), bounds::group_title_points_max);
@@ -34,10 +41,12 @@ Task<> follow_scim_title(Call& call, const StoredScimGroup& known, const std::st
   if (awaits_creation(known, conversation)) {
     const StoredAccount bot = co_await find_account(call, known.client());
     if (!bot.id) co_return;
+    progress.Clear();  // A restore may have lost an earlier conversation.
+    co_await store_scim_progress(call, known.id, progress);
     payload.mutable_change()->mutable_create()->set_title(title);
     payload.mutable_change()->mutable_create()->mutable_permissions()->set_add(client::ADMIN);
   } else {
-    if (applied_name == known.group.display_name() || title == conversation.row.title()) co_return;
+    if (progress.display_name() == known.group.display_name() || title == conversation.row.title()) co_return;
     payload.mutable_change()->mutable_edit()->set_title(title);
   }
   Query query = send_query(call, known.id, std::move(payload));
@@ -47,10 +56,12 @@ Task<> follow_scim_title(Call& call, const StoredScimGroup& known, const std::st
   if (!result.ok() && result.code() != client::PERMISSION_DENIED) co_await call.fail(result.frame.error());
 }
 
-Task<> store_scim_progress(Call& call, ConversationId id, const records::ScimProgress& progress) {
-  records::Record record;
-  *record.mutable_scim_progress() = progress;
-  co_await call.ask(write_record(scim_progress_key(id), record.SerializeAsString()));
+Task<> remove_scim_member(Call& call, const StoredScimGroup& known, const StoredAccount& account,
+                          records::ScimProgress& progress) {
+  if (!account.id) co_return;
+  const bool has_left = co_await leave_automatically(call, account, known.id, "is no longer in the SCIM group",
+                                                     UserId(known.group.bot()));
+  if (!has_left) progress.add_unsettled(account.id.value());
 }
 
 Task<> follow_scim_members(Call& call, const StoredScimGroup& known, records::ScimProgress& progress) {
@@ -64,21 +75,23 @@ Task<> follow_scim_members(Call& call, const StoredScimGroup& known, records::Sc
   progress.clear_unsettled();
   const std::vector<UserId> users(unsettled.begin(), unsettled.end());
   std::vector<StoredAccount> accounts = co_await find_accounts(call, users);
+  const ManagedGroupRow conversation = co_await read_managed_group(call, known.id);
   std::vector<StoredAccount> joining;
+  StoredAccount owner;  // is removed last, so that a new member can inherit the group
   for (StoredAccount& account : accounts) {
-    if (!account.id) continue;
     if (std::ranges::binary_search(wanted, account.id.value())) {
       joining.push_back(std::move(account));
-      continue;
+    } else if (account.id == shard::owner_of(conversation.row)) {
+      owner = std::move(account);
+    } else {
+      co_await remove_scim_member(call, known, account, progress);
     }
-    const bool has_left = co_await leave_automatically(call, account, known.id, "is no longer in the SCIM group",
-                                                       UserId(known.group.bot()));
-    if (!has_left) progress.add_unsettled(account.id.value());
   }
   const std::vector<UserId> joined = co_await join_automatically(call, joining, known.id, "SCIM");
   for (const StoredAccount& account : joining) {
     if (!std::ranges::binary_search(joined, account.id)) progress.add_unsettled(account.id.value());
   }
+  co_await remove_scim_member(call, known, owner, progress);
 }
 
 Task<> follow_scim_group(Call& call, const peer::StateRow& work) {
@@ -87,7 +100,7 @@ Task<> follow_scim_group(Call& call, const peer::StateRow& work) {
   if (!known.stored.empty()) {
     const std::string row = co_await get_row(call, scim_progress_key(known.id));
     records::ScimProgress progress = decode<records::Record>(row).scim_progress();
-    co_await follow_scim_title(call, known, progress.display_name());
+    co_await follow_scim_title(call, known, progress);
     progress.set_display_name(known.group.display_name());
     co_await follow_scim_members(call, known, progress);
     co_await store_scim_progress(call, known.id, progress);

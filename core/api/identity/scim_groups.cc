@@ -82,8 +82,9 @@ Task<MemberIds> changed_scim_members(Call& call, const StoredScimGroup& known, c
   const std::vector<StoredAccount> accounts = co_await find_accounts(call, added);
   for (std::size_t i = 0; i < added.size(); ++i) {
     const state::Scim& scim = accounts[i].row.security().scim();
-    if (UserId(scim.bot()) != call.caller.id || scim.is_deleted())
-      co_await refuse_scim_member(call, absl::StrCat(added[i].value()));
+    if (UserId(scim.bot()) != call.caller.id) co_await refuse_scim_member(call, absl::StrCat(added[i].value()));
+    // A provider may still list a leaver whose name was released. That must not block its removals.
+    if (scim.is_deleted()) members.erase(added[i].value());
   }
   co_return members;
 }

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/groups/scim_group_records.h"
 #include "core/api/handlers.h"
+#include "core/api/routes.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/levels.h"
@@ -65,12 +66,16 @@ bool needs_return_approval(const Call& call, const state::Scim& stored, const st
   const bool removes_id = wanted.external_id().empty() && !stored.external_id().empty();  // which nobody can approve
   if (wanted.is_inactive() || stored.was_never_active() || removes_id) return false;
   if (stored.is_inactive()) return stored.has_waiting() || is_another_person(leaver_in(stored), person_in(wanted));
-  return call.now().wall.ms - stored.returned_ms() < return_window_ms && !stored.external_id().empty() &&
-         wanted.external_id() != stored.external_id();
+  if (call.now().wall.ms - stored.returned_ms() >= return_window_ms) return false;
+  // A provider that patches attributes sends them together with `active`, so its later rename is just that.
+  if (routes()[call.input.operation].operation == Operation::replace_scim_user)
+    return is_another_person(person_in(stored), person_in(wanted));
+  return !stored.external_id().empty() && wanted.external_id() != stored.external_id();
 }
 
 state::Scim with_employment(const Call& call, const state::Scim& stored, state::Scim wanted) {
   if (call.context.level < levels::scim_lifecycle) return wanted;
+  const bool keeps_waiting = wanted.has_waiting();
   wanted = scim_attributes_in(std::move(wanted));
   wanted.set_modified_ms(stored.modified_ms());
   wanted.set_owns_suspension(stored.owns_suspension());
@@ -80,7 +85,7 @@ state::Scim with_employment(const Call& call, const state::Scim& stored, state::
     return wanted;
   }
   wanted.set_was_never_active(stored.was_never_active());
-  if (stored.has_waiting() && !wanted.is_deleted()) *wanted.mutable_waiting() = stored.waiting();
+  if (keeps_waiting) *wanted.mutable_waiting() = stored.waiting();
   *wanted.mutable_leaver() = leaver_in(stored);
   if (!stored.is_inactive()) wanted.mutable_leaver()->MergeFrom(person_in(wanted));  // An erased name stays known.
   return wanted;

@@ -186,12 +186,19 @@ state::Scim with_scim_update(state::Scim scim, const ScimUpdateRequest& request)
   return with_scim_attributes(std::move(scim), request.attributes());
 }
 
+bool withdraws_reactivation(const ScimUpdateRequest& request) {
+  ScimAttributes only_inactive;
+  only_inactive.set_active(false);
+  return !request.has_refusal() && request.attributes().SerializeAsString() == only_inactive.SerializeAsString();
+}
+
 Task<> update_scim_user(Call& call, UserId user, const ScimUpdateRequest& request) {
   for (int round = 0; round < identity_rounds_max; ++round) {
     const SignOn own = co_await read_sign_on(call, user);
     if (!is_callers_scim_user(call, own.account)) co_await refuse_unknown_scim_user(call);
     const state::Scim& stored = own.account.row.security().scim();
-    const state::Scim wanted = with_scim_update(stored, request);
+    state::Scim wanted = with_scim_update(stored, request);
+    if (withdraws_reactivation(request)) wanted.clear_waiting();
     co_await check_size(call, "emails.value", wanted.email(), scim_attribute_bytes_max);
     if (needs_return_approval(call, stored, wanted)) {
       // A retry that sets only `active` must not hide the earlier attributes from the administrator.
@@ -218,6 +225,7 @@ Task<> deactivate_despite_refusal(Call& call, client::Error failure) {
     const UserId user = co_await parse_scim_id(call, static_cast<const ScimUpdateRequest&>(*call.input.request).id());
     ScimUpdateRequest deactivation;
     deactivation.mutable_attributes()->set_active(false);
+    deactivation.set_refusal(failure.message());
     co_await update_scim_user(call, user, deactivation);
     failure.mutable_message()->append(" (only the deactivation was applied)");
   }

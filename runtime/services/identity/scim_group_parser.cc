@@ -49,6 +49,8 @@ class GroupChanges {
   // Entra ID removes some members with the path "members" and a list of them. Only without a value does that remove
   // all.
   absl::Status change_members(Mode mode, const json::value& value) {
+    if (mode == Mode::Replace && value.is_null())
+      return absl::InvalidArgumentError("replace needs a value: pass [] to remove all members");
     if (mode == Mode::Remove ? value.is_null() : mode != Mode::Add) {
       out_.set_replaces_members(true);
       added_.clear();

@@ -67,16 +67,20 @@ void note_person(const Attributes& attributes, Attributes& person) {
   person.set_external_id(attributes.external_id());
 }
 
-bool may_be_successor(const State& state, const Scim& scim, const Attributes& wanted) {
+bool may_be_successor(const State& state, const Scim& scim, const Attributes& wanted, bool is_put = false) {
   const std::string& stored_id = scim.attributes.external_id();
   if (!wanted.active() || scim.was_never_active || (wanted.external_id().empty() && !stored_id.empty())) return false;
-  if (scim.attributes.active())
-    return state.now_ms < scim.returned_ms + 600'000 && !stored_id.empty() && wanted.external_id() != stored_id;
+  Attributes known = scim.leaver;
+  if (scim.attributes.active()) {
+    if (state.now_ms >= scim.returned_ms + 600'000) return false;
+    if (!is_put) return !stored_id.empty() && wanted.external_id() != stored_id;
+    note_person(scim.attributes, known);
+  }
   // The order of the merges matters only if an attribute is known on both sides, and differs.
-  Attributes arrived = scim.leaver;
+  Attributes arrived = known;
   note_person(wanted, arrived);
   Attributes left = arrived;
-  left.MergeFrom(scim.leaver);
+  left.MergeFrom(known);
   return scim.waiting || !difference(left, arrived).empty();
 }
 
@@ -153,9 +157,11 @@ void link_subject(Step& step, const std::string& user, const std::string& subjec
   if (!step.state.policy.sso_issuer.empty()) http::link_identity(step, link, ignored);
 }
 
-void update_scim_user(Step& step, Account& user, const Attributes& wanted, api::ScimUser& expected) {
+void update_scim_user(Step& step, Account& user, const Attributes& wanted, bool withdraws, api::ScimUser& expected) {
   step.accept();
-  if (!difference(wanted, user.scim.attributes).empty()) {
+  if (!difference(wanted, user.scim.attributes).empty() || (withdraws && user.scim.waiting)) {
+    if (withdraws) user.scim.waiting.reset();
+    user.scim.waits_for_creation &= !withdraws;
     const char* action = wanted.active() == user.scim.attributes.active() ? "scim.update"
                          : wanted.active()                                ? "scim.reactivate"
                                                                           : "scim.deactivate";
@@ -163,6 +169,31 @@ void update_scim_user(Step& step, Account& user, const Attributes& wanted, api::
     store_scim(step.state, user, step.caller_id(), wanted);
   }
   describe_scim_user(user, expected);
+}
+
+void change_scim_user(Step& step, const api::ScimUpdateRequest& request, bool is_put, api::ScimUser& expected) {
+  merged(step, {}, request.attributes());
+  step.refuse_if(request.has_refusal(), client::INVALID_ARGUMENT);
+  Account& user = provisioned_user(step, request.id());
+  const auto updated = [&](Attributes stored) {
+    for (const api::ScimEmailEdit& edit : request.email_edits()) {
+      if (absl::EqualsIgnoreCase(stored.email(), edit.from())) stored.set_email(edit.to());
+    }
+    Step repeated(step.state, step.login, nullptr);
+    return merged(repeated, stored, request.attributes());
+  };
+  const Attributes wanted = updated(user.scim.attributes);
+  if (may_be_successor(step.state, user.scim, wanted, is_put))
+    hold_return(step, user, updated(user.scim.waiting.value_or(user.scim.attributes)), user.scim.waits_for_creation);
+  const std::string stored_id = user.scim.attributes.external_id();
+  step.refuse_if(!stored_id.empty() && wanted.external_id() != stored_id, client::FAILED_PRECONDITION);
+  require_unique(step, step.caller_id(), wanted, &user);
+  step.has_side_effect = user.scim.attributes.active() && !wanted.active();
+  if (step.is_real() && !step.refusals.empty() && step.has_side_effect) {
+    step.audit("scim.deactivate", user.handle(), stored_id);
+    deactivate(step.state, user);
+  }
+  update_scim_user(step, user, wanted, request.attributes().ShortDebugString() == "active: false", expected);
 }
 
 // The tests of the HTTP API check these fixed documents in detail.
@@ -188,7 +219,7 @@ void http::create_scim_user(Step& step, const api::ScimCreateRequest& request, a
   if (returning != nullptr && may_be_successor(state, returning->scim, wanted))
     hold_return(step, *returning, wanted, true);
   require_unique(step, step.caller_id(), wanted, returning);
-  if (returning != nullptr) return update_scim_user(step, *returning, wanted, expected);
+  if (returning != nullptr) return update_scim_user(step, *returning, wanted, true, expected);
   step.refuse_if(has_sso && state.find_account(
                                 [&](const Account& one) { return one.identity == wanted.external_id(); }) != nullptr,
                  client::ALREADY_EXISTS);
@@ -209,33 +240,12 @@ void http::get_scim_user(Step& step, const api::ScimIdRequest& request, api::Sci
 }
 
 void http::patch_scim_user(Step& step, const api::ScimUpdateRequest& request, api::ScimUser& expected) {
-  merged(step, {}, request.attributes());
-  step.refuse_if(request.has_refusal(), client::INVALID_ARGUMENT);
-  Account& user = provisioned_user(step, request.id());
-  const auto updated = [&](Attributes stored) {
-    for (const api::ScimEmailEdit& edit : request.email_edits()) {
-      if (absl::EqualsIgnoreCase(stored.email(), edit.from())) stored.set_email(edit.to());
-    }
-    Step repeated(step.state, step.login, nullptr);
-    return merged(repeated, stored, request.attributes());
-  };
-  const Attributes wanted = updated(user.scim.attributes);
-  if (may_be_successor(step.state, user.scim, wanted))
-    hold_return(step, user, updated(user.scim.waiting.value_or(user.scim.attributes)), user.scim.waits_for_creation);
-  const std::string stored_id = user.scim.attributes.external_id();
-  step.refuse_if(!stored_id.empty() && wanted.external_id() != stored_id, client::FAILED_PRECONDITION);
-  require_unique(step, step.caller_id(), wanted, &user);
-  step.has_side_effect = user.scim.attributes.active() && !wanted.active();
-  if (step.is_real() && !step.refusals.empty() && step.has_side_effect) {
-    step.audit("scim.deactivate", user.handle(), stored_id);
-    deactivate(step.state, user);
-  }
-  update_scim_user(step, user, wanted, expected);
+  change_scim_user(step, request, false, expected);
 }
 
 // The runtime's parser turns a replacement into a patch.
 void http::replace_scim_user(Step& step, const api::ScimUpdateRequest& request, api::ScimUser& expected) {
-  patch_scim_user(step, request, expected);
+  change_scim_user(step, request, true, expected);
 }
 
 void http::delete_scim_user(Step& step, const api::ScimIdRequest& request, api::Empty&) {

@@ -78,15 +78,17 @@ void change_scim_group(Step& step, ConversationId id, const api::ScimGroupChange
     if (names(change.added()) || (was_listed && !change.replaces_members() && !names(change.removed())))
       members.insert(user);
   }
-  step.refuse_if(
-      std::ranges::any_of(members,
-                          [&](UserId user) {
-                            const Account& account = step.state.accounts.at(user);
-                            return !wanted.members().contains(user) &&
-                                   (account.is_deleted || account.scim.is_deleted || account.scim.bot != wanted.bot);
-                          }),
-      client::INVALID_ARGUMENT);
+  step.refuse_if(std::ranges::any_of(members,
+                                     [&](UserId user) {
+                                       const Account& account = step.state.accounts.at(user);
+                                       return !wanted.members().contains(user) &&
+                                              (account.is_deleted || account.scim.bot != wanted.bot);
+                                     }),
+                 client::INVALID_ARGUMENT);
   step.accept();
+  std::erase_if(members, [&](UserId user) {
+    return step.state.accounts.at(user).scim.is_deleted && !wanted.members().contains(user);
+  });
   if (is_new) id = ConversationId::from_hex(step.actual(expected).id()).value_or(ConversationId());
   require(id.is_group() && step.state.conversations.contains(id) != is_new, "the group has the wrong ID");
   store_scim_group(step, id, wanted, members, is_new ? "scim.group_create" : "scim.group_update");
