@@ -155,7 +155,7 @@ export async function saveLogin(
   const login = { servers: [...servers.all], handle, user, device, secret: toHex(secret), guestMode };
   if (!previous) return store.saveLogin({ ...login, skipsHistory });
   if (previous.user !== user) throw otherAccountError(previous, handle);
-  const replacedDevice = guestMode !== 'confined' && (await isKnown(servers, previous)) ? previous.device : undefined;
+  const replacedDevice = (await isKnown(servers, previous)) ? previous.device : undefined;
   await store.saveLogin({ ...previous, ...login, replacedDevice });
 }
 

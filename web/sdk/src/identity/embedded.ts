@@ -1,7 +1,6 @@
 // Logs in with a token that an application has obtained for one of its own users (docs/using/embedded_chat.md).
 import { fromHex } from '../base/bytes.js';
 import { ChasquiError } from '../base/error.js';
-import { authorization } from '../files/uploads.js';
 import { sendRequest } from '../net/http_request.js';
 import { saveLogin } from '../accounts/login.js';
 import type { Store } from '../platform.js';
@@ -47,8 +46,6 @@ export class EmbeddedLogin {
       { user: this.#user, device: this.#device, handle: me.handle },
       { servers: this.#servers, secret: this.#secret, previous, skipsHistory: this.#skipsHistory, guestMode },
     );
-    // A confined guest cannot revoke another device, so the previous login must end itself.
-    if (previous && me.is_confined) this.#logOut(authorization(previous));
   }
 
   // Checks the login with which the store is open. If another tab has opened it, this login is not needed. It is then
@@ -56,17 +53,14 @@ export class EmbeddedLogin {
   yieldTo(open: { user: string; device: number }): void {
     if (open.user !== this.#user)
       throw new ChasquiError('FAILED_PRECONDITION', 'this store is open for another user: use one store for each user');
-    if (!this.#isSameAs(open)) this.#logOut(this.#authorization);
+    if (!this.#isSameAs(open)) this.#call('POST', '/v1/logout').catch(() => undefined); // It expires anyway.
   }
 
   #isSameAs({ user, device }: { user: string; device: number }): boolean {
     return user === this.#user && device === this.#device;
   }
-  #logOut(header: string): void {
-    this.#call('POST', '/v1/logout', header).catch(() => undefined); // It expires anyway.
-  }
-  #call<Result>(method: 'GET' | 'POST', path: string, header = this.#authorization): Promise<Result> {
-    return sendRequest(this.#servers, { method, path }, header);
+  #call<Result>(method: 'GET' | 'POST', path: string): Promise<Result> {
+    return sendRequest(this.#servers, { method, path }, this.#authorization);
   }
 }
 
