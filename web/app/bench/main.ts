@@ -202,7 +202,8 @@ async function measureConversation(browser: Browser, server: Server): Promise<vo
   await timed('initial sync of a new device', () => untilKept(page, messages));
   await page.locator('nav').getByRole('button', { name: /^beto/ }).click();
   await page.locator('.bubble').first().waitFor();
-  await page.getByRole('button', { name: 'Jump to latest messages' }).click(); // it opens at the first unread message
+  await sleep(1000); // It opens at the first unread message, if there is one.
+  if (await page.locator('.to-end').isVisible()) await page.locator('.to-end').click();
   await page.locator('.to-end').waitFor({ state: 'detached' });
   const session = await page.context().newCDPSession(page);
   if (isWanted('scroll'))
