@@ -65,11 +65,11 @@ bool is_listed_route(Operation route) {
 
 // These concern only the guest's own account, or are served only to a conversation's members.
 constexpr ClientFrame::BodyCase private_requests[] = {
-    ClientFrame::kPing,       ClientFrame::kSync,        ClientFrame::kHistory,       ClientFrame::kAck,
-    ClientFrame::kMarks,      ClientFrame::kAskReceipts, ClientFrame::kDescribeGroup, ClientFrame::kDeclineInvitation,
-    ClientFrame::kAskHidden,  ClientFrame::kHide,        ClientFrame::kChangeChat,    ClientFrame::kAttention,
-    ClientFrame::kSetPrivacy, ClientFrame::kGetSettings, ClientFrame::kAskDevices,    ClientFrame::kRenewDevice,
-    ClientFrame::kLogout};
+    ClientFrame::kPing,        ClientFrame::kSync,        ClientFrame::kHistory,       ClientFrame::kAck,
+    ClientFrame::kMarks,       ClientFrame::kAskReceipts, ClientFrame::kDescribeGroup, ClientFrame::kDeclineInvitation,
+    ClientFrame::kAskHidden,   ClientFrame::kHide,        ClientFrame::kChangeChat,    ClientFrame::kAttention,
+    ClientFrame::kSetPrivacy,  ClientFrame::kGetSettings, ClientFrame::kAskDevices,    ClientFrame::kEndDevice,
+    ClientFrame::kRenewDevice, ClientFrame::kLogout};
 
 constexpr Payload::ContentCase listed_content[] = {Payload::CONTENT_NOT_SET, Payload::kText,    Payload::kSealed,
                                                    Payload::kLocation,       Payload::kContact, Payload::kPoll,

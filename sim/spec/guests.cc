@@ -44,7 +44,8 @@ bool may_request(const State& state, UserId user, const std::string& operation) 
       "create_report get_push set_push delete_push test_push get_do_not_disturb set_do_not_disturb end_do_not_disturb "
       "set_quiet_hours delete_quiet_hours ws.send ws.ack ws.ping ws.watch ws.sync ws.history ws.look_up "
       "ws.describe_group ws.preview_group ws.decline_invitation ws.marks ws.receipts_of ws.renew_device ws.log_out "
-      "ws.hide ws.ask_hidden ws.set_privacy ws.set_gate ws.ask_devices ws.change_chat ws.get_settings ws.attention ";
+      "ws.hide ws.ask_hidden ws.set_privacy ws.set_gate ws.ask_devices ws.end_device ws.change_chat ws.get_settings "
+      "ws.attention ";
   return !is_confined(state, user) || absl::StrContains(listed, " " + operation + " ");
 }
 

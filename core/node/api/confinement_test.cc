@@ -99,10 +99,10 @@ TEST_F(Confinement, denies_every_request_but_these) {
     if (ask(session, frame).error().details().reason() != client::ErrorDetails::CONFINED)
       passed.insert(bodies.field(i)->name());
   }
-  EXPECT_EQ(
-      absl::StrJoin(passed, " "),
-      "ack ask_devices ask_hidden ask_receipts attention change_chat decline_invitation describe_group get_settings "
-      "hide history lookup marks ping preview_group renew_device send set_gate set_privacy sync typing watch");
+  EXPECT_EQ(absl::StrJoin(passed, " "),
+            "ack ask_devices ask_hidden ask_receipts attention change_chat decline_invitation describe_group "
+            "end_device get_settings "
+            "hide history lookup marks ping preview_group renew_device send set_gate set_privacy sync typing watch");
 }
 
 TEST_F(Confinement, an_outsider_looks_like_nobody_until_they_share_a_group) {
