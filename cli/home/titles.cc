@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "cli/format/printable.h"
 #include "core/base/text.h"
 
@@ -43,6 +44,7 @@ std::string fold_title(std::string_view title) {
   const std::unique_ptr<utf8proc_uint8_t, decltype(&std::free)> owner(mapped, &std::free);
   if (size < 0) return std::string(title);  // no UTF-8: as it is
   std::string folded(reinterpret_cast<const char*>(mapped), static_cast<std::size_t>(size));
+  absl::StrReplaceAll({{"ı", "i"}}, &folded);  // the Turkish lower case of I
   absl::RemoveExtraAsciiWhitespace(&folded);
   return folded;
 }

@@ -169,6 +169,7 @@ Task<Listing> list_range(Call& call, const std::string& prefix, const std::strin
   const auto shard_count = static_cast<std::uint32_t>(unread.size());
   Listing listing;
   listing.section = section.marker;
+  listing.next_section = section.next_marker;
   std::optional<std::string> next;  // the page ends before this name
   const auto end_before = [&](const std::string& name) {
     if (!next || name < *next) next = name;

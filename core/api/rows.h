@@ -63,10 +63,11 @@ inline constexpr std::uint32_t section_cells = 16;
 
 // A position in a list is a section's marker followed by a row's name. The first section's marker is empty.
 struct Listing {
-  RowMap rows;                      // by name, which is the part of the key after the prefix
-  std::string section;              // the marker of these rows
-  std::string next_cursor;          // empty on the last page
-  std::optional<std::string> next;  // the position that the cursor encodes
+  RowMap rows;                              // by name, which is the part of the key after the prefix
+  std::string section;                      // the marker of these rows
+  std::string next_cursor;                  // empty on the last page
+  std::optional<std::string> next;          // the position that the cursor encodes
+  std::optional<std::string> next_section;  // the position at which the following section begins
 };
 
 // An empty `end` sets no bound.

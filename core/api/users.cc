@@ -9,6 +9,7 @@
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
 #include "core/api/ties.h"
+#include "core/api/word_spellings.h"
 #include "core/base/check.h"
 #include "core/gateway/content.h"
 #include "core/gateway/name_text.h"
@@ -60,12 +61,6 @@ Task<> drop_hidden_mentions(Call& call, const std::vector<const User*>& mentions
   std::erase_if(users, [&](const User* user) {
     return is_mention.contains(user) && std::ranges::binary_search(hidden, UserId(user->id()));
   });
-}
-
-// The first of `words` that starts with `prefix`; empty if none does.
-std::string first_match(const std::set<std::string>& words, const std::string& prefix) {
-  const auto word = words.lower_bound(prefix);
-  return word != words.end() && word->starts_with(prefix) ? *word : std::string();
 }
 
 }  // namespace
@@ -207,36 +202,45 @@ Task<AccountListing> list_accounts(Call& call, const std::string& prefix, const 
 }
 
 bool matches_query(const std::set<std::string>& words, const std::string& query) {
-  const auto matches = [&](const std::string& prefix) { return !first_match(words, prefix).empty(); };
+  const auto matches = [&](const std::string& prefix) { return !WordSpellings(prefix).first_match(words).empty(); };
   return std::ranges::all_of(shard::search_words(query), matches);
 }
 
 Task<AccountListing> search_accounts(Call& call, const std::string& query, const std::string& cursor,
                                      std::uint32_t limit) {
-  constexpr int empty_pages_max = 16;
+  constexpr int reads_max = 16;
   const std::set<std::string> wanted = shard::search_words(query);
-  AccountListing page{{}, cursor};
   if (gateway::without_blanks_around(query).empty()) {
     AccountListing all = co_await list_accounts(call, keys::handle(ShardId(), ""), cursor, limit);
     co_return all;
   }
   if (wanted.empty()) co_return AccountListing();
-  const std::string longest = std::ranges::max(wanted, {}, &std::string::size);
-  const std::string prefix = shard::record_key(ShardId(), Table::Names, longest);
-  for (int pages = 0; pages < empty_pages_max && page.accounts.empty(); ++pages) {
-    const Listing listing = co_await list_rows(call, prefix, page.next_cursor, limit);
+  const WordSpellings longest(std::ranges::max(wanted, {}, &std::string::size));
+  const std::string prefix = shard::record_key(ShardId(), Table::Names, longest.stem());
+  const NameRange endings{longest.seek("").value_or(""), ""};
+  const std::string start = co_await decode_cursor(call, cursor);
+  std::optional<std::string> position = start;
+  AccountListing page;
+  const std::uint32_t enough = longest.has_several() ? limit : 1;
+  for (int reads = 0; reads < reads_max && position && page.accounts.size() < enough; ++reads) {
+    const auto missing = static_cast<std::uint32_t>(limit - page.accounts.size());
+    Listing listing = co_await list_range(call, prefix, *position, endings, missing);
+    std::erase_if(listing.rows, [&](const auto& row) { return longest.seek(row.first) != row.first; });
     std::vector<StoredAccount> accounts = co_await accounts_of(call, listing, false);
     CHASQUI_ASSERT(accounts.size() == listing.rows.size(), "each row of the index has one account");
     auto row = listing.rows.begin();
     for (StoredAccount& account : accounts) {
       const std::set<std::string> words = shard::indexed_words(account.row);
       // An account with several matching words is listed at the first.
-      const bool is_first = (longest + (row++)->first).starts_with(first_match(words, longest) + '\0');
+      const bool is_first = (longest.stem() + (row++)->first).starts_with(longest.first_match(words) + '\0');
       if (is_first && matches_query(words, query)) page.accounts.push_back(std::move(account));
     }
-    page.next_cursor = listing.next_cursor;
-    if (page.next_cursor.empty()) break;
+    position = listing.next;
+    if (!position || position == listing.next_section) continue;
+    const std::optional<std::string> ending = longest.seek(position->substr(listing.section.size()));
+    position = ending ? listing.section + *ending : listing.next_section;
   }
+  if (position) page.next_cursor = encode_cursor(*position);
   CHASQUI_ASSERT(page.accounts.size() <= limit, "a page respects its limit");
   co_return page;
 }

@@ -5,12 +5,12 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/groups/managed_groups.h"
 #include "core/api/groups/scim_group_records.h"
 #include "core/api/handlers.h"
+#include "core/api/letter_case.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/base/bounds.h"
@@ -49,8 +49,8 @@ Task<> check_group_owner(Call& call, ManagedGroup& group) {
 }
 
 bool is_listed_group(const ListGroupsRequest& request, const ManagedGroup& group) {
-  const std::string wanted = absl::AsciiStrToLower(std::string(gateway::without_blanks_around(request.q())));
-  return absl::StrContains(absl::AsciiStrToLower(group.title()), wanted) &&
+  const std::string wanted = search_key(gateway::without_blanks_around(request.q()));
+  return absl::StrContains(search_key(group.title()), wanted) &&
          (!request.automatic() || group.is_default() || group.has_claim_value() || group.has_scim_client());
 }
 

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <string>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
+#include "core/api/letter_case.h"
 #include "sim/spec/membership.h"
 #include "sim/spec/reading.h"
 #include "sim/spec/rules/rules.h"
@@ -42,8 +42,7 @@ void http::list_managed_groups(Step& step, const api::ListGroupsRequest& request
       continue;
     if (request.automatic() && !conversation.is_default && conversation.claim_value.empty() && !conversation.scim.bot)
       continue;
-    if (!absl::StrContains(absl::AsciiStrToLower(conversation.title), absl::AsciiStrToLower(trimmed(request.q()))))
-      continue;
+    if (!absl::StrContains(api::search_key(conversation.title), api::search_key(trimmed(request.q())))) continue;
     api::ManagedGroup& item = *expected.add_items();
     describe_managed(step.state, id, item);
     item.clear_members();
