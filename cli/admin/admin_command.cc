@@ -60,10 +60,12 @@ absl::StatusOr<json::value> parameter_value(const AdminParameter& parameter, con
       return invalid("a date with the year first, such as 2027-03-01 or '2027-03-01 14:30', or an age, such as 7d");
     }
     case AdminParameter::Type::List: {
+      // Operands are people, and "Maria Jose" must not become the users maria and jose.
+      const absl::ByAnyChar separators(*parameter.name == '-' ? ", \n" : ",\n");
       json::array list;
       for (const std::string& value : values) {
-        for (const absl::string_view element : absl::StrSplit(value, absl::ByAnyChar(", \n"), absl::SkipEmpty())) {
-          list.emplace_back(std::string(element));
+        for (const absl::string_view element : absl::StrSplit(value, separators, absl::SkipWhitespace())) {
+          list.emplace_back(tidy_name(std::string(element)));
         }
       }
       return json::value(std::move(list));

@@ -113,17 +113,26 @@ bool is_handle(const std::string& name) {
   return name.find(':') == std::string::npos;
 }
 
+// A request can name many users, so an error quotes the invalid name.
+Task<> refuse_invalid_user(Call& call, const std::string& name, absl::string_view rule) {
+  constexpr std::size_t quoted_bytes_max = 100;
+  std::string quoted = name.substr(0, quoted_bytes_max);
+  while (!gateway::is_utf8(quoted)) quoted.pop_back();
+  const std::string message = absl::StrCat("invalid user \"", quoted, quoted == name ? "" : "...", "\": ", rule);
+  co_await call.invalid(message);
+}
+
 // A handle's user may have only a reservation.
 Task<UserId> named_user(Call& call, const std::string& name) {
   const std::string trimmed(gateway::without_blanks_around(name));
   if (trimmed.starts_with("id:")) {
     const UserId id = user_in_id_reference(trimmed);
-    if (!id) co_await call.invalid("\"id:\" must be followed by a decimal user ID");
+    if (!id) co_await refuse_invalid_user(call, trimmed, "\"id:\" must be followed by a decimal user ID");
     co_await refuse_hidden_user(call, id);
     co_return id;
   }
   const absl::StatusOr<std::string> handle = gateway::fold_handle(trimmed, call.limits());
-  if (!handle.ok()) co_await call.fail(handle.status());
+  if (!handle.ok()) co_await refuse_invalid_user(call, trimmed, handle.status().message());
   const std::string row = co_await get_row(call, handle_key(call, *handle));
   const UserId user(decode<state::Handle>(row).user());
   const bool is_hidden = co_await is_hidden_from_caller(call, user);
@@ -155,7 +164,8 @@ Task<StoredAccount> resolve_user(Call& call, const std::string& name) {
   deleted.message = "the account of " + std::string(gateway::without_blanks_around(name)) + " has been deleted";
   if (has_existed) co_await call.fail(deleted);
   if (is_handle(name)) co_await refuse_unknown_handle(call, name);
-  co_await call.fail(client::NOT_FOUND, "that user does not exist or has been deleted");
+  co_await call.fail(client::NOT_FOUND,
+                     absl::StrCat("the user id:", id.value(), " does not exist or has been deleted"));
   co_return account;
 }
 

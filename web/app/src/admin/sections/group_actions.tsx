@@ -12,9 +12,11 @@ const readable = ({ shows_history }: ManagedGroup): string => (shows_history ? '
 export const addMembers = (group: ManagedGroup): Action => ({
   title: 'Add members',
   text: `They can read the group’s ${readable(group)} messages. The members see that the server has added them.`,
-  fields: <Input name="users" label="Usernames" hint="Separate them with spaces or commas." required />,
+  fields: <Input name="users" label="Usernames" hint="Separate them with commas." required />,
   async run({ users = '' }) {
-    await send('POST', `${pathOf(group)}/members`, { users: users.match(/[^\s,@]+/g) ?? [] });
+    // "Maria Jose" must not become the users maria and jose.
+    const names = users.split(/,|\s(?=@)/).filter((name) => name.trim() !== '');
+    await send('POST', `${pathOf(group)}/members`, { users: names });
     return 'The members were added.';
   },
 });
