@@ -86,8 +86,11 @@ bool are_values_equal(const Message& expected, const Message& actual, const Fiel
   if (type == Field::CPPTYPE_INT64 && field.name().ends_with("_ms"))
     return std::abs(reflection.GetInt64(expected, &field) - reflection.GetInt64(actual, &field)) <= 1'000;
   if (type != Field::CPPTYPE_STRING) return value_of(expected, field, -1) == value_of(actual, field, -1);
-  return same(&Reflection::GetString) ||
-         (reflection.GetString(expected, &field) == any_text && !reflection.GetString(actual, &field).empty());
+  std::string beginning = reflection.GetString(expected, &field);
+  const std::string found = reflection.GetString(actual, &field);
+  if (!beginning.ends_with(any_text)) return found == beginning;
+  beginning.resize(beginning.rfind(any_text));
+  return found.starts_with(beginning) && found != beginning;
 }
 
 std::string mismatch(const Message& expected, const Message& actual, const Field& field, int index) {

@@ -11,6 +11,7 @@ using Message = google::protobuf::Message;
 using Field = google::protobuf::FieldDescriptor;
 
 // In a prediction, this string matches any that is not empty: a secret, or a sentence for people.
+// It can also follow a known beginning.
 inline constexpr char any_text[] = "(any)";
 
 // Returns the path and both values of the first field that differs, or an empty string. Times, whose names end in

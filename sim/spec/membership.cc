@@ -3,13 +3,14 @@
 #include <deque>
 #include <map>
 
+#include "absl/strings/str_join.h"
 #include "sim/spec/sending.h"
 
 namespace chasqui::sim::spec {
 namespace {
 
-void audit_job(State& state, const char* action, const ConversationId& id) {
-  Step(state, nullptr, nullptr).audit(action, id.hex(), any_text);
+void audit_job(State& state, const char* action, const ConversationId& id, const std::string& member = {}) {
+  Step(state, nullptr, nullptr).audit(action, id.hex(), member + any_text);
   state.audit.back().set_actor(server_handle);
   state.audit.back().clear_network();
 }
@@ -36,12 +37,13 @@ bool leave_automatically(State& state, const Account& user, const ConversationId
   if (group.owner() == user.id) {
     const Account* heir = heir_of(state, group);
     if (heir == nullptr && group.is_member(last_heir)) heir = &state.accounts.at(last_heir);
-    audit_job(state, heir == nullptr ? "group.remove_failed" : "group.owner", id);
+    audit_job(state, heir == nullptr ? "group.remove_failed" : "group.owner", id,
+              (heir == nullptr ? user : *heir).handle());
     if (heir == nullptr) return false;
     change_as_server(state, id, handover_to(heir->id));
   }
   change_as_server(state, id, removal_of(user.id));
-  audit_job(state, "group.remove", id);
+  audit_job(state, "group.remove", id, user.handle());
   return true;
 }
 
@@ -98,9 +100,10 @@ bool join_automatically(State& state, const Account& user, const ConversationId&
   if (!group.is_member(user.id)) {
     client::GroupChange change;
     change.mutable_add()->add_users(user.id.value());
-    audit_job(state, change_as(state, server_user, id, change) ? "group.add" : "group.add_failed", id);
+    audit_job(state, change_as(state, server_user, id, change) ? "group.add" : "group.add_failed", id, user.handle());
   }
-  if (group.is_member(user.id) && replace_suspended_owner(state, id) != nullptr) audit_job(state, "group.owner", id);
+  if (const Account* heir = group.is_member(user.id) ? replace_suspended_owner(state, id) : nullptr)
+    audit_job(state, "group.owner", id, heir->handle());
   return group.is_member(user.id);
 }
 
@@ -124,6 +127,7 @@ void follow_scim_members(State& state, const ConversationId& id, const std::set<
   ScimGroup& scim = state.conversations[id].scim;
   const GroupModel& group = *state.model.group(id);
   client::GroupChange addition;
+  std::vector<std::string> added;
   bool has_joined = false;
   const Account* owner = nullptr;
   for (const auto& [user, account] : state.accounts) {
@@ -133,15 +137,19 @@ void follow_scim_members(State& state, const ConversationId& id, const std::set<
       if (group.owner() == user) owner = &account;
       if (group.owner() != user) leave_automatically(state, account, id);
     } else if (group.size() > 0 && group.banned().contains(user)) {
-      audit_job(state, "group.add_failed", id);
+      audit_job(state, "group.add_failed", id, account.handle());
       scim.unsettled.insert(user);
     } else if (group.size() > 0) {
       has_joined = true;
-      if (!group.is_member(user)) addition.mutable_add()->add_users(user.value());
+      if (group.is_member(user)) continue;
+      addition.mutable_add()->add_users(user.value());
+      added.push_back(account.handle());
     }
   }
-  if (addition.has_add() && change_as(state, server_user, id, addition)) audit_job(state, "group.add", id);
-  if (has_joined && replace_suspended_owner(state, id) != nullptr) audit_job(state, "group.owner", id);
+  if (addition.has_add() && change_as(state, server_user, id, addition))
+    audit_job(state, "group.add", id, absl::StrJoin(added, ", "));
+  if (const Account* heir = has_joined ? replace_suspended_owner(state, id) : nullptr)
+    audit_job(state, "group.owner", id, heir->handle());
   if (owner != nullptr && !leave_automatically(state, *owner, id, scim.bot)) scim.unsettled.insert(owner->id);
   scim.shown.clear_members();
   for (const UserId user : wanted) scim.shown.add_members(user.value());
@@ -175,7 +183,8 @@ void review_groups(State& state, const Account& user) {
       if (change_as(state, server_user, id, endings.front())) audit_job(state, "group.revoke", id);
       endings.pop_front();
     }
-    if (group.is_member(user.id) && replace_suspended_owner(state, id) != nullptr) audit_job(state, "group.owner", id);
+    if (const Account* heir = group.is_member(user.id) ? replace_suspended_owner(state, id) : nullptr)
+      audit_job(state, "group.owner", id, heir->handle());
   }
 }
 

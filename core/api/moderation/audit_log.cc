@@ -11,6 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/api/accounts/grants.h"
 #include "core/api/handlers.h"
 #include "core/api/rows.h"
@@ -96,11 +97,24 @@ bool selects_action(const std::string& filter, std::string_view action) {
   return action == filter || action.starts_with(filter + '.');
 }
 
+// The target of these actions is the group. Their detail begins with the members, as in "ana, beto" or "ana (reason)".
+bool concerns_member(const records::Audit& entry, const std::string& handle) {
+  const std::string& action = entry.action();
+  if (!action.starts_with("group.add") && !action.starts_with("group.remove") && action != "group.owner") return false;
+  for (const absl::string_view part : absl::StrSplit(entry.detail(), ", ")) {
+    const std::size_t end = part.find_first_of(" :");
+    if (part.substr(0, end) == handle) return true;
+    if (end != absl::string_view::npos) break;
+  }
+  return false;
+}
+
 // An empty member matches every entry.
 struct AuditFilter {
   [[nodiscard]] bool is_empty() const { return actor.empty() && target.empty() && action.empty(); }
   [[nodiscard]] bool matches(const records::Audit& entry) const {
-    return (actor.empty() || entry.actor() == actor) && (target.empty() || entry.target() == target) &&
+    return (actor.empty() || entry.actor() == actor) &&
+           (target.empty() || entry.target() == target || concerns_member(entry, target)) &&
            (action.empty() || selects_action(action, entry.action()));
   }
 

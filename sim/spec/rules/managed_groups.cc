@@ -71,7 +71,8 @@ void http::add_managed_members(Step& step, const api::AddMembersRequest& request
     change_as_server(step.state, id, change);
     step.audit("group.add", id.hex(), absl::StrJoin(handles, ", "));
   }
-  if (replace_suspended_owner(step.state, id) != nullptr) step.audit("group.owner", id.hex(), any_text);
+  if (const Account* heir = replace_suspended_owner(step.state, id))
+    step.audit("group.owner", id.hex(), heir->handle() + any_text);
 }
 
 void http::remove_managed_member(Step& step, const api::ManagedMemberRequest& request, api::Empty&) {

@@ -1,8 +1,10 @@
 // The rules for reports, retention and the audit log (docs/operating/moderation.md).
 #include <algorithm>
 #include <string>
+#include <string_view>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/spec/reading.h"
 #include "sim/spec/rules/rules.h"
@@ -19,6 +21,14 @@ api::Report& open_report(Step& step, const std::string& id) {
 
 std::string audit_name(Step& step, const std::string& typed) {
   return typed.starts_with("id:") ? step.user(typed).handle() : step.handle(typed);
+}
+
+bool is_audit_target(const api::AuditEntry& entry, const std::string& target) {
+  constexpr std::string_view of_members[] = {"group.add", "group.add_failed", "group.remove", "group.remove_failed",
+                                             "group.owner"};
+  const std::string members = ", " + entry.detail().substr(0, entry.detail().find(any_text)) + ", ";
+  return entry.target() == target ||
+         (std::ranges::count(of_members, entry.action()) > 0 && absl::StrContains(members, ", " + target + ", "));
 }
 
 // The server combines failed logins for up to five minutes, and a restart loses those that it has not written.
@@ -135,7 +145,7 @@ void http::list_audit(Step& step, const api::ListAuditRequest& request, api::Aud
   step.refuse_if(action == "unknown", client::INVALID_ARGUMENT);
   step.accept();
   const auto matches = [&](const api::AuditEntry& entry) {
-    return (actor.empty() || entry.actor() == actor) && (target.empty() || entry.target() == target) &&
+    return (actor.empty() || entry.actor() == actor) && (target.empty() || is_audit_target(entry, target)) &&
            (action.empty() || (entry.action() + ".").starts_with(action + ".")) &&
            (!request.has_category() || entry.category() == request.category()) &&
            entry.time_ms() >= request.since_ms() && (!request.has_until_ms() || entry.time_ms() < request.until_ms());
