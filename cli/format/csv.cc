@@ -10,14 +10,22 @@
 namespace chasqui::cli {
 namespace {
 
-// Some spreadsheets strip leading blanks before they look for a formula.
-bool looks_like_formula(std::string_view cell) {
-  const std::size_t first = cell.find_first_not_of(" \n");
-  return first != std::string_view::npos && cell.find_first_of("=+-@\t\r") == first;
+// A spreadsheet that expects another separator ignores the quotes, so a cell can also begin after a semicolon, a tab or
+// a line break. Some strip leading blanks and quotes before they look for a formula.
+std::string without_formulas(std::string_view cell) {
+  std::string safe;
+  std::size_t start = 0;  // of the possible cell in `safe`, while that cell is blank
+  for (const char character : cell) {
+    const auto is_among = [&](std::string_view set) { return set.find(character) != std::string_view::npos; };
+    if (start != std::string::npos && is_among("=+-@\t\r")) safe.insert(start, "'");
+    safe += character;
+    if (!is_among(" \"")) start = is_among(";\t\r\n") ? safe.size() : std::string::npos;
+  }
+  return safe;
 }
 
 void append_csv_cell(std::string* line, const std::string& cell) {
-  const std::string safe = absl::StrCat(looks_like_formula(cell) ? "'" : "", printable(cell));
+  const std::string safe = printable(without_formulas(cell));
   if (safe.find_first_of("\",;\t\n") == std::string::npos) {
     *line += safe;
   } else {

@@ -15,5 +15,9 @@ TEST(Csv, a_formula_stays_text) {
   EXPECT_EQ(csv_line({"\t1", "\r1"}), "\"'\t1\",'\uFFFD1\r\n");
 }
 
+TEST(Csv, another_separator_reveals_no_formula) {
+  EXPECT_EQ(csv_line({"x;=1;y", "x\t+1", "x\n @a", "x;\"=1"}), "\"x;'=1;y\",\"x\t'+1\",\"x\n' @a\",\"x;'\"\"=1\"\r\n");
+}
+
 }  // namespace
 }  // namespace chasqui::cli::csv_test

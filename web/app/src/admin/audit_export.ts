@@ -4,8 +4,9 @@ import type { AuditEntry } from './types.js';
 const columns = ['category', 'action', 'actor', 'network', 'target', 'detail', 'attempts', 'id'] as const;
 
 // A spreadsheet would evaluate a cell that begins like a formula, so such a cell gets an apostrophe in front.
+// If it expects another separator, a cell can also begin after a semicolon, a tab or a line break.
 function csvCell(value: string | number = ''): string {
-  const text = String(value).replace(/^(?=[ \n]*[=+\-@\t\r])/, "'");
+  const text = String(value).replace(/(?<=^|[;\t\r\n])(?=[ "]*[=+\-@\t\r])/g, "'");
   return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
