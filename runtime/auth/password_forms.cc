@@ -1,5 +1,6 @@
 #include "runtime/auth/password_forms.h"
 #include "absl/strings/str_cat.h"
+#include "core/gateway/name_text.h"
 
 #include <utf8proc.h>
 
@@ -51,9 +52,11 @@ Secret other_form(const Secret& password) {
 std::string password_length_fault(std::string_view password, bool is_new, const Limits& limits) {
   if (password.size() > limits.password_bytes_max)
     return absl::StrCat("the password is longer than ", limits.password_bytes_max, " bytes: choose a shorter one");
-  if (!is_new || password.size() >= limits.password_bytes_min) return "";
+  if (!is_new) return "";
+  const Secret composed = mapped(Secret(password), UTF8PROC_COMPOSE, nullptr);
+  if (gateway::points_in(composed.reveal()) >= limits.password_bytes_min) return "";
   return absl::StrCat("the password is shorter than ", limits.password_bytes_min,
-                      " bytes: choose a longer one, such as a sentence");
+                      " characters: choose a longer one, such as a sentence");
 }
 
 }  // namespace chasqui
