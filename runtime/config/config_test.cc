@@ -168,6 +168,13 @@ TEST(Config, values_that_do_not_go_together_are_refused) {
   refused("[limits]\npassword_bytes_min = 7", "at least 8");
 }
 
+TEST(ConfigText, a_key_with_very_many_parts_is_refused) {
+  std::string key = "a";
+  for (int i = 0; i < 200'000; ++i) key += ".a.'='";
+  for (const std::string& line : {key + " = 1", "[" + key + "]", "x = {" + key + " = 1}"})
+    EXPECT_TRUE(says(std::string(parse_config(line, "f").status().message()), "f:1: a key has more than 16 parts"));
+}
+
 TEST(Config, the_committed_table_of_metrics_is_the_printed_one) {
   std::ifstream file(CHASQUI_SOURCE_DIR "/docs/reference/metrics.md");
   std::ostringstream committed;

@@ -17,6 +17,7 @@ namespace chasqui {
 namespace {
 
 constexpr std::size_t config_file_bytes_max = 4 << 20;
+constexpr std::size_t key_parts_max = 16;  // the TOML parser recurses for each part, without a limit
 
 // From UTF-16 with the given first byte of each unit; a mark at the beginning is taken off.
 std::string from_utf16(std::string_view bytes, bool is_big_endian) {
@@ -110,6 +111,11 @@ class Cleaner {
     if (const std::string_view quote = typographic_quote(); !quote.empty()) {
       return wrong_quote(quote);
     }
+    if (rest_[0] == '\n' || rest_[0] == ',' || rest_[0] == '=') key_parts_ = 1;
+    if (rest_[0] == '.' && ++key_parts_ > key_parts_max) {
+      return wrong(absl::StrCat("a key has more than ", key_parts_max,
+                                " parts: remove the extra dots, or put a value in quotes"));
+    }
     return take_character();
   }
 
@@ -165,6 +171,7 @@ class Cleaner {
   std::string_view typographic_;  // seen in that string
   std::string out_;
   std::size_t line_ = 1;
+  std::size_t key_parts_ = 1;
 };
 
 }  // namespace
