@@ -54,7 +54,7 @@ list(TRANSFORM hook_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/)
 set(outbound_parsers formats/encoding.cc services/identity/id_token.cc services/push/push_encryption.cc)
 list(TRANSFORM outbound_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/)
 chasqui_fuzz(outbound SOURCES outbound_fuzz.cc ${outbound_parsers} ${hook_parsers}
-  DEPS core_base absl::status absl::statusor absl::strings Boost::json OpenSSL::Crypto ${CJOSE_LIBRARY} ZLIB::ZLIB)
+  DEPS core_base absl::status absl::statusor absl::strings absl::time Boost::json OpenSSL::Crypto ${CJOSE_LIBRARY} ZLIB::ZLIB)
 find_package(ICU REQUIRED COMPONENTS uc)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 set(page_parsers outbound/address_guard.cc outbound/url.cc services/previews/html_references.cc services/previews/html_tags.cc

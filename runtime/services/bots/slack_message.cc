@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/time/time.h"
 #include "core/base/text.h"
 #include "runtime/formats/encoding.h"
 #include "runtime/services/bots/emoji_codes.h"
@@ -34,6 +35,14 @@ std::string link_text(const std::string& label, const std::string& url) {
   SlackLine line;
   line.add_link(label, url);
   return line.str();
+}
+
+// Slack shows a date in each reader's time zone, which one text cannot do.
+std::string date_text(const json::value& date) {
+  std::string fallback = string_member(date, "fallback");
+  const std::int64_t* seconds = member(date, "timestamp").if_int64();
+  if (!fallback.empty() || seconds == nullptr) return fallback;
+  return absl::FormatTime("%Y-%m-%d %H:%M UTC", absl::FromUnixSeconds(*seconds), absl::UTCTimeZone());
 }
 
 void append_line(std::string& output, const std::string& line) {
@@ -109,6 +118,12 @@ class SlackRenderer {
         line.add_everyone();
       } else if (type == "user") {
         line.add_mention(string_member(part, "user_id"));
+      } else if (type == "date") {
+        line.add_link(date_text(part), string_member(part, "url"));
+      } else if (type == "channel") {
+        line.add_text("#" + string_member(part, "channel_id"));
+      } else if (type == "usergroup" || type == "color") {
+        line.add_text(string_member(part, type == "color" ? "value" : "usergroup_id"));
       } else {
         line.add_link(string_member(part, "text"), string_member(part, "url"));
       }
@@ -142,6 +157,12 @@ class SlackRenderer {
       append_table(output, block);
     } else if (type == "image") {
       append_line(output, link_text(string_member(block, "alt_text"), string_member(block, "image_url")));
+    } else if (type == "video") {
+      const std::string title = member_text(block, "title");
+      const std::string page = string_member(block, "title_url");
+      append_line(output, link_text(title.empty() ? string_member(block, "alt_text") : title,
+                                    page.empty() ? string_member(block, "video_url") : page));
+      append_line(output, member_text(block, "description"));
     } else if (type == "button") {
       const std::string url = string_member(block, "url");  // A button without a URL works only in Slack.
       if (!url.empty()) append_line(output, link_text(member_text(block, "text"), url));

@@ -76,6 +76,16 @@ TEST(SlackMessage, blocks_replace_the_text_unless_they_are_empty) {
   EXPECT_EQ(slack_text(R"({"text":"Used","blocks":[{"type":"divider"}]})").value(), "Used");
 }
 
+TEST(SlackMessage, videos_and_dates_are_kept) {
+  EXPECT_EQ(slack_text(R"({"blocks":[{"type":"video","title":{"type":"plain_text","text":"Demo"},
+      "video_url":"https://a.invalid","description":{"type":"plain_text","text":"Short"}},
+      {"type":"rich_text_list","elements":[{"elements":[{"type":"date","timestamp":86400}]},
+       {"elements":[{"type":"date","timestamp":1,"fallback":"today"}]},
+       {"elements":[{"type":"channel","channel_id":"C1"}]}]}]})")
+                .value(),
+            "Demo (https://a.invalid)\nShort\n- 1970-01-02 00:00 UTC\n- today\n- #C1");
+}
+
 TEST(SlackMessage, malformed_and_empty_bodies_are_refused) {
   for (const char* body : {"", "hello", "[]", "{", "{}", "payload=%", R"({"text":" "})", "--b", "--b\r\n\r\n{}",
                            R"({"blocks":[1,null],"attachments":"x"})"}) {
