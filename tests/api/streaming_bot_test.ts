@@ -40,3 +40,11 @@ test('the_example_streams_its_answer_and_sends_it_once_even_if_it_is_killed', as
   assert([...partials].every((text) => answer.startsWith(text)));
   assert.deepEqual(await ana.texts(bot.handle), [question, answer]);
 });
+
+test('the_example_answers_a_question_that_it_shortens_at_an_emoji', async (t) => {
+  const [ana, bot] = [await register(server), await newBot(new Operator(server))];
+  const child = start('streaming_bot', process.execPath, [example], { SERVER: server.url, TOKEN: bot.token });
+  t.after(() => end(child, 'SIGKILL'));
+  await ana.send(bot.handle, `${'x'.repeat(199)}😀 thanks`);
+  await until('the bot answers', async () => (await ana.texts(bot.handle)).length === 2);
+});

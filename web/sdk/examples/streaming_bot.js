@@ -10,7 +10,8 @@ if (!SERVER || !TOKEN) throw new Error("set SERVER to the server's URL, and TOKE
 
 // Replace this with your model.
 async function* generate(question) {
-  for (const word of `You asked: "${question.slice(0, 200)}" Here is my answer, one word at a time.`.split(/(?= )/)) {
+  const excerpt = [...question].slice(0, 200).join(''); // Slicing the string itself could split an emoji.
+  for (const word of `You asked: "${excerpt}" Here is my answer, one word at a time.`.split(/(?= )/)) {
     await sleep(150);
     yield word;
   }
