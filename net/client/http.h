@@ -4,10 +4,12 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "core/base/now.h"
 #include "net/client/endpoint.h"
+#include "net/curl/client.h"
 
 namespace chasqui::net {
 
@@ -31,5 +33,17 @@ struct HttpReply {
                                                          const std::string& json, Duration timeout) {
   return http_call(endpoint, {"POST", path, json}, timeout);
 }
+
+// Makes such calls over one connection, and reopens it when needed. A call may be sent twice if the connection breaks.
+class KeptConnection {
+ public:
+  explicit KeptConnection(Endpoint endpoint) : endpoint_(std::move(endpoint)) {}
+
+  [[nodiscard]] absl::StatusOr<HttpReply> call(const HttpCall& request, Duration timeout);
+
+ private:
+  Endpoint endpoint_;
+  curl::Client client_;
+};
 
 }  // namespace chasqui::net

@@ -92,7 +92,8 @@ void Exchange::set_connection() {
 
   // libcurl matches connections and TLS sessions by its own options, which do not describe TrustLikeStreams.
   const bool is_isolated =
-      request_.connection == Connection::Isolated || std::holds_alternative<TrustLikeStreams>(request_.trust);
+      request_.connection == Connection::Isolated ||
+      (request_.connection != Connection::Dedicated && std::holds_alternative<TrustLikeStreams>(request_.trust));
   if (is_isolated || request_.connection == Connection::Fresh) set(CURLOPT_FRESH_CONNECT, 1L);
   if (is_isolated) {
     set(CURLOPT_FORBID_REUSE, 1L);

@@ -59,9 +59,10 @@ struct Source {
 };
 
 enum class Connection : std::uint8_t {
-  Shared,    // May reuse a connection, and may use HTTP/2.
-  Fresh,     // Opens a new connection, which later requests may reuse.
-  Isolated,  // Opens an HTTP/1.1 connection that no other request uses.
+  Shared,     // May reuse a connection, and may use HTTP/2.
+  Fresh,      // Opens a new connection, which later requests may reuse.
+  Isolated,   // Opens an HTTP/1.1 connection that no other request uses.
+  Dedicated,  // May reuse a connection. All requests of the Client must have the same server and trust.
 };
 
 struct Request {
