@@ -13,6 +13,7 @@
 #include "cli/admin/admin_output.h"
 #include "cli/admin/audit_export.h"
 #include "cli/admin/grant_review.h"
+#include "cli/admin/user_import.h"
 #include "cli/args/admin_actions.h"
 #include "cli/args/typed_time.h"
 #include "cli/args/typed_words.h"
@@ -179,6 +180,7 @@ absl::Status run_admin_action(const Options& options) {
   if (!request.ok()) return request.status();
   const absl::StatusOr<ApiClient> api = open_admin_api(options);
   if (!api.ok()) return api.status();
+  if (action.view == AdminView::Import) return import_users(*api, options);
   if (action.is_paged()) return print_admin_list(*api, options, *request);
   if (action.needs_bot) {
     if (absl::Status status = check_is_bot(*api, request->placeholders.at("{user}")); !status.ok()) return status;

@@ -293,6 +293,7 @@ void print_admin_view(AdminView view, const json::object& object, Table& table) 
                         string_at(object, "action"), string_at(object, "target"), string_at(object, "detail")});
     case AdminView::Reports: return print_report(object, table);
     case AdminView::Account: return print_account(object, table);
+    case AdminView::Import: return;  // user_import.h prints each row
     case AdminView::CreatedUser: return print_created_user(object);
     case AdminView::ResetLink:
       return print_expiring_link("Anyone who has this link can set the account's password once", object);

@@ -32,6 +32,7 @@ enum class AdminView {
   Account,
   Group,
   CreatedUser,
+  Import,
   ResetLink,
   Invitation,
   Token,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <memory>
 #include <thread>
 
 #include "absl/strings/cord.h"
@@ -60,6 +61,18 @@ const char* advice_for_reason(const std::string& reason) {
   return "";
 }
 
+// SCIM's errors (RFC 7644, 3.12) have no member "code".
+absl::StatusCode code_of_scim_error(std::uint32_t http_status) {
+  switch (http_status) {
+    case 400: return absl::StatusCode::kInvalidArgument;
+    case 401: return absl::StatusCode::kUnauthenticated;
+    case 403: return absl::StatusCode::kPermissionDenied;
+    case 409: return absl::StatusCode::kAlreadyExists;
+    case 429: return absl::StatusCode::kResourceExhausted;
+    default: return http_status >= 500 ? absl::StatusCode::kUnavailable : absl::StatusCode::kUnknown;
+  }
+}
+
 }  // namespace
 
 absl::Status problem_status(const net::HttpReply& reply) {
@@ -75,7 +88,8 @@ absl::Status problem_status(const net::HttpReply& reply) {
   }
   const std::string reason = string_at(*problem, "reason");
   if (reason == "TOTP_REQUIRED") message = "this account requires a code from its authenticator app";
-  const absl::StatusCode code = code_from_name(string_at(*problem, "code"));
+  const absl::StatusCode code =
+      problem->contains("schemas") ? code_of_scim_error(reply.status) : code_from_name(string_at(*problem, "code"));
   absl::Status status(code == absl::StatusCode::kOk ? absl::StatusCode::kUnknown : code,
                       message + advice_for_reason(reason));
   if (!reason.empty()) status.SetPayload(reason_payload, absl::Cord(absl::string_view(reason)));
@@ -108,7 +122,7 @@ bool advance_cursor(const json::object& page, json::object& query) {
 }
 
 ApiClient ApiClient::over_http(net::ServerList servers, std::string token, Duration timeout) {
-  auto send = [nodes = std::move(servers), bearer = std::move(token), timeout](net::HttpCall request) mutable {
+  auto send = [nodes = servers, bearer = token, timeout](net::HttpCall request) mutable {
     request.token = bearer;
     if (request.method == "GET") return call_any_server(nodes, request, timeout);
     // A change must be sent only once, so a harmless request finds a working server first.
@@ -118,7 +132,29 @@ ApiClient ApiClient::over_http(net::ServerList servers, std::string token, Durat
     return net::http_call(nodes.current(), request, timeout);
   };
   ApiClient api(std::move(send), timeout);
-  api.is_remote_ = true;
+  api.servers_ = std::move(servers);
+  api.token_ = std::move(token);
+  return api;
+}
+
+absl::StatusOr<ApiClient> ApiClient::with_token(const Options& options, std::string token) const {
+  if (servers_) return over_http(*servers_, std::move(token), timeout_);
+  if (options.server.empty()) return usage_error("the admin socket does not accept tokens: also pass --server URL");
+  auto servers = choose_server(options, "", "");
+  if (!servers.ok()) return servers.status();
+  return over_http(*std::move(servers), std::move(token), timeout_);
+}
+
+ApiClient ApiClient::with_kept_connection() const {
+  ApiClient api = *this;
+  if (!api.servers_) return api;
+  // If no server works, the first call reports that.
+  if (api.servers_->size() > 1) call_any_server(*api.servers_, settings_probe(), timeout_).IgnoreError();
+  const auto connection = std::make_shared<net::KeptConnection>(api.servers_->current());
+  api.send_ = [connection, bearer = token_, timeout = timeout_](net::HttpCall request) {
+    request.token = bearer;
+    return connection->call(request, timeout);
+  };
   return api;
 }
 
@@ -151,7 +187,7 @@ absl::StatusOr<json::object> ApiClient::call(const std::string& method, const st
   }
   if (!reply.ok()) return reply.status();
 
-  if (reply->status == 404 && is_remote_) {
+  if (reply->status == 404 && servers_) {
     const auto probed = send_(settings_probe());
     if (probed.ok() && probed->status == 404) {
       return absl::UnimplementedError("the server does not support this command: ask its operator to upgrade chasquid");

@@ -3,6 +3,7 @@
 
 #include <boost/json.hpp>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -27,6 +28,11 @@ class ApiClient {
   // Uses the home's login. It does not lock the home, so it works beside a running chat.
   [[nodiscard]] static absl::StatusOr<ApiClient> logged_in(const Options& options);
 
+  // A client of the same servers with another token. For the admin socket, these are the servers that `options` name.
+  [[nodiscard]] absl::StatusOr<ApiClient> with_token(const Options& options, std::string token) const;
+  // A copy for one thread's many calls, which must be safe to repeat. It stays with the first server that works.
+  [[nodiscard]] ApiClient with_kept_connection() const;
+
   // Sends `members` in the query of a GET or DELETE, and otherwise as the body. A 204 returns an empty object.
   // Only a GET is repeated, if the server asks for that and the timeout allows it.
   // Returns UNIMPLEMENTED if the server is too old to have the API.
@@ -41,7 +47,8 @@ class ApiClient {
  private:
   Send send_;
   Duration timeout_;
-  bool is_remote_ = false;  // over HTTP, where a 404 may come from an older server
+  std::optional<net::ServerList> servers_;  // set over HTTP, where a 404 may come from an older server
+  std::string token_;
 };
 
 // Moves `query` to the page after `page`. Returns false if there is none, or if the cursor did not advance.

@@ -57,10 +57,9 @@ const logIn = (handle: string, node = first) => signOn(node, { sub: `subject-${h
 
 test('five_hundred_people_find_the_default_group_at_their_first_login', async () => {
   const lines = handles.map((handle) => `subject-${handle}\t${handle}@example.org\tThe ${handle}\n`);
-  writeFileSync(`${folder}/people.tsv`, lines.join(''));
-  await shell(...blocks(onboarding, 'sh'));
-  const responses = readFileSync(`${folder}/responses.jsonl`, 'utf8').trim().split('\n');
-  assert.equal(responses.filter((line) => line.includes('"active":true')).length, handles.length);
+  writeFileSync(`${folder}/people.csv`, `external_id\tusername\tname\n${lines.join('')}`);
+  const output = await shell(...blocks(onboarding, 'sh'));
+  assert.equal(output.match(/,created,/g)?.length, handles.length);
 
   const queue = [...handles];
   const logInAt = async (node: Server): Promise<void> => {

@@ -1,0 +1,48 @@
+// Reads CSV and TSV files as spreadsheets save them.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+
+namespace chasqui::cli {
+
+struct SheetText {
+  std::string text;  // UTF-8 with LF line ends, except that damaged parts of a Unicode file stay invalid
+  bool is_encoding_guessed = false;  // the file is not Unicode, and was read as Windows-1252
+};
+
+// `encoding` is a name that iconv knows. If it is empty, the encoding is detected.
+[[nodiscard]] absl::StatusOr<SheetText> decode_sheet(std::string_view bytes, const std::string& encoding);
+
+// The separator that a first line such as "sep=;" declares, or else all the usual ones.
+[[nodiscard]] std::string possible_separators(std::string_view text);
+
+struct CsvRow {
+  std::size_t number = 0;  // from 1; as in a spreadsheet, a line break within a cell does not count
+  std::vector<std::string> cells;
+  bool has_stray_quote = false;  // the cells are then unreliable
+};
+
+// Follows RFC 4180, but allows spaces around a quoted cell, and quotes within an unquoted one.
+class CsvReader {
+ public:
+  CsvReader(std::string_view text, char separator) : rest_(text), cell_ends_{separator, '\n'} {}
+
+  [[nodiscard]] std::optional<CsvRow> next();
+
+ private:
+  bool consume(char character);
+  std::string_view read_until(std::string_view ends);
+  void read_cell(CsvRow& row);
+
+  std::string_view rest_;
+  std::string cell_ends_;
+  std::size_t rows_ = 0;
+};
+
+}  // namespace chasqui::cli
