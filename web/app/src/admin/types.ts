@@ -28,6 +28,7 @@ export interface components {
       id: string;
       is_admin: boolean;
       is_bot: boolean;
+      is_confined?: boolean;
       is_suspended: boolean;
       login_expires_ms?: number;
       must_set_up_totp?: boolean;
@@ -446,6 +447,7 @@ export interface components {
       members: components['schemas']['Member'][];
       needs_owner: boolean;
       owner: components['schemas']['User'];
+      scim_client?: components['schemas']['User'];
       shows_history: boolean;
       title: string;
     };
@@ -531,6 +533,7 @@ export interface components {
       handle: string;
       id: string;
       is_bot: boolean;
+      is_guest?: boolean;
       is_suspended?: boolean;
       name?: string;
       picture?: string;
@@ -637,6 +640,7 @@ export interface components {
       external_id?: string;
       is_active: boolean;
       user_name?: string;
+      waiting?: components['schemas']['ScimReturn'];
     };
     ScimDocument: {
       [key: string]: unknown;
@@ -648,6 +652,27 @@ export interface components {
       scimType?: string;
       status: string;
     };
+    ScimGroup: {
+      displayName?: string;
+      externalId?: string;
+      readonly id?: string;
+      members?: ({
+        value: string;
+      } & {
+        [key: string]: unknown;
+      })[];
+      readonly meta?: {
+        [key: string]: string;
+      };
+      schemas?: string[];
+    };
+    ScimGroupPage: {
+      itemsPerPage: number;
+      Resources: components['schemas']['ScimGroup'][];
+      schemas: string[];
+      startIndex: number;
+      totalResults: number;
+    };
     ScimPatch: {
       Operations: {
         op: string;
@@ -655,6 +680,11 @@ export interface components {
         value?: unknown;
       }[];
       schemas?: string[];
+    };
+    ScimReturn: {
+      external_id: string;
+      name: string;
+      user_name: string;
     };
     ScimUser: {
       active?: boolean;
@@ -679,7 +709,7 @@ export interface components {
         handle?: string;
         suspended?: boolean;
       };
-      userName: string;
+      userName?: string;
     };
     ScimUserPage: {
       itemsPerPage: number;
@@ -707,6 +737,7 @@ export interface components {
     };
     Token: {
       id: number;
+      is_confined?: boolean;
       token: string;
       url?: string;
     };
@@ -724,6 +755,7 @@ export interface components {
       id: string;
       is_bot?: boolean;
       is_deleted?: boolean;
+      is_guest?: boolean;
       is_suspended?: boolean;
     };
     VerificationProblem: {
@@ -838,7 +870,10 @@ export type RetentionPreview = components['schemas']['RetentionPreview'];
 export type ScimAssignment = components['schemas']['ScimAssignment'];
 export type ScimDocument = components['schemas']['ScimDocument'];
 export type ScimError = components['schemas']['ScimError'];
+export type ScimGroup = components['schemas']['ScimGroup'];
+export type ScimGroupPage = components['schemas']['ScimGroupPage'];
 export type ScimPatch = components['schemas']['ScimPatch'];
+export type ScimReturn = components['schemas']['ScimReturn'];
 export type ScimUser = components['schemas']['ScimUser'];
 export type ScimUserPage = components['schemas']['ScimUserPage'];
 export type ServerSettings = components['schemas']['ServerSettings'];
