@@ -55,7 +55,9 @@ async function connectGuest(t: TestContext, { server, token }: User): Promise<Ac
 }
 
 const untilListed = (user: User, conversation: string) =>
-  until('the conversation is listed', async () => (await user.list('list_conversations')).find(({ id }) => id === conversation));
+  until('the conversation is listed', async () =>
+    (await user.list('list_conversations')).find(({ id }) => id === conversation),
+  );
 
 test('a_confined_guest_neither_finds_nor_reaches_an_outsider', async () => {
   const [shop, guest] = await newApplication('confined');
@@ -98,19 +100,30 @@ test('a_confined_guest_chats_in_its_group_but_cannot_change_it_or_call', async (
 
   const direct = await agent.send(guest.handle, 'How can I help?');
   await guest.send(agent.handle, 'In private');
-  const value = { conversation: idBytes(direct.conversation), callSeq: 1n, device: agent.device, number: 1n, data: randomBytes(8) };
+  const value = {
+    conversation: idBytes(direct.conversation),
+    callSeq: 1n,
+    device: agent.device,
+    number: 1n,
+    data: randomBytes(8),
+  };
   const signal = await ask(guest, { case: 'callSignal', value });
   assert.equal(signal.case === 'error' && signal.value.details?.reason, Reason.CONFINED);
   await guest.call('remove_member', { conversation, user: guest.handle });
 });
 
-test('a_mention_does_not_name_an_outsider_to_a_confined_guest', async () => {
+test('neither_a_mention_nor_an_invitation_names_an_outsider_to_a_confined_guest', async () => {
   const [shop, guest] = await newApplication('confined');
   const conversation = await shop.createGroup(guest, agent);
   await untilListed(guest, conversation);
   await sendFrame(guest, conversation, { ...textOf('Who?'), mentions: [BigInt(agent.id), BigInt(admin.id)] });
   const { users } = await guest.call('get_message', { conversation, seq: 2 });
   assert.deepEqual(pluck(users, 'handle'), [agent.handle, undefined]);
+
+  const invitee = await newUser(nodes[0]);
+  await frame(invitee, { case: 'setPrivacy', value: { adds: Audience.NOBODY } }, 'privacySet');
+  const { seq } = await shop.call('add_members', { conversation, users: [invitee.handle] });
+  assertHas(await guest.call('get_message', { conversation, seq }), { invited: [{ id: invitee.id }] });
 });
 
 test('a_confined_guest_sees_presence_only_while_it_shares_a_group', async (t) => {
@@ -131,11 +144,15 @@ test('a_confined_guest_sees_presence_only_while_it_shares_a_group', async (t) =>
 });
 
 test('only_a_confined_application_has_quotas', async () => {
-  for (const [mode, excess] of [['confined', 429], ['open', 201]] as const) {
+  for (const [mode, excess] of [
+    ['confined', 429],
+    ['open', 201],
+  ] as const) {
     const [shop, ana] = await newApplication(mode);
     const beto = await newGuest(shop, 'beto');
     const statuses = [];
-    for (const guest of [ana, ana, ana, beto, beto]) statuses.push((await createUpload(guest, directId(guest, shop), 'x')).status);
+    for (const guest of [ana, ana, ana, beto, beto])
+      statuses.push((await createUpload(guest, directId(guest, shop), 'x')).status);
     assert.deepEqual(statuses, [201, 201, excess, 201, excess]);
     assert.equal((await shop.at(nodes[1]).attempt('log_in_embedded', { external_id: 'carla' })).status, excess);
     assert.equal((await newGuest(shop)).id, ana.id);
@@ -146,7 +163,10 @@ test('no_guest_uses_an_origin_that_is_allowed_for_staff', async () => {
   const url = site.publish('<title>Wiki</title>');
   assertHas(await agent.call('preview_link', { url }), { title: 'Wiki' });
   await endpoint.subscribeToPush(await newUser(nodes[2]));
-  for (const [mode, status] of [['confined', 403], ['open', 404]] as const) {
+  for (const [mode, status] of [
+    ['confined', 403],
+    ['open', 404],
+  ] as const) {
     const [, guest] = await newApplication(mode);
     await fails(endpoint.subscribeToPush(guest), 400);
     await fails(guest.call('preview_link', { url }), status);
@@ -157,7 +177,11 @@ test('no_guest_uses_an_origin_that_is_allowed_for_staff', async () => {
 test('people_and_bots_see_that_a_sender_is_a_guest', async () => {
   const [[shop, guest], [, openGuest]] = [await newApplication('confined'), await newApplication('open')];
   const inbox = await endpoint.subscribe(admin, shop.handle);
-  for (const [sender, is_guest] of [[guest, true], [openGuest, true], [agent, undefined]] as const) {
+  for (const [sender, is_guest] of [
+    [guest, true],
+    [openGuest, true],
+    [agent, undefined],
+  ] as const) {
     await sender.send(shop.handle, sender.handle);
     await inbox.untilText(sender.handle);
     assertHas(inbox.events().at(-1)?.sender, { id: sender.id, is_guest });
@@ -175,7 +199,8 @@ test('an_open_guests_group_is_an_invitation_and_a_later_confinement_silences_the
   await guest.send(conversation, 'Hello');
 
   await admin.call('set_confinement', { user: shop.handle, is_confined: true });
-  for (const node of nodes) await fails(guest.at(node).call('send_message', { to: conversation, text: 'Again' }), 403, 'CONFINED');
+  for (const node of nodes)
+    await fails(guest.at(node).call('send_message', { to: conversation, text: 'Again' }), 403, 'CONFINED');
   assert.deepEqual(await guest.texts(conversation), ['Hello']);
 });
 
@@ -197,7 +222,8 @@ test('an_application_manages_its_user_and_the_audit_log_records_it', async (t) =
   await fails(find(), 404);
   assert.notEqual((await newGuest(shop)).id, id);
   const actions = pluck(await admin.list('list_audit', { actor: shop.handle, target: user }), 'action');
-  for (const action of ['user.name', 'device.revoke', 'user.suspend', 'user.restore', 'user.delete']) assert(actions.includes(action), action);
+  for (const action of ['user.name', 'device.revoke', 'user.suspend', 'user.restore', 'user.delete'])
+    assert(actions.includes(action), action);
 });
 
 test('an_application_manages_nobody_else', async () => {
@@ -218,7 +244,8 @@ test('an_application_never_ends_an_administrators_suspension', async () => {
     if (isAdministratorFirst) await admin.call('suspend_user', { user });
     await shop.call('suspend_guest', { user });
     if (!isAdministratorFirst) await admin.call('suspend_user', { user });
-    for (const operation of ['restore_guest', 'delete_guest'] as const) await fails(shop.call(operation, { user }), 403, 'SUSPENDED');
+    for (const operation of ['restore_guest', 'delete_guest'] as const)
+      await fails(shop.call(operation, { user }), 403, 'SUSPENDED');
     await fails(newGuest(shop), 403, 'SUSPENDED');
   }
 });

@@ -42,10 +42,17 @@ const [customer, loggedOut] = [await logInEmbedded(shop, 'kept'), await logInEmb
 await admin.call('set_admin', { user: deleted.handle, is_admin: false });
 const scim = new ScimClient(await newBot(admin, ['scim']));
 const leaver = await scim.create({ userName: 'leaver' });
-const [kiosk, forum, groupsBot] = [await newBot(admin, ['embed']), await newBot(admin, ['embed']), await newBot(admin, ['scim'])];
+const [kiosk, forum, groupsBot] = [
+  await newBot(admin, ['embed']),
+  await newBot(admin, ['embed']),
+  await newBot(admin, ['scim']),
+];
 const groups = new ScimClient(groupsBot);
 const [removed, added] = [await groups.create({ userName: 'removed' }), await groups.create({ userName: 'added' })];
-const [changedGroup, deletedGroup] = [await groups.createGroup('Sales', removed), await groups.createGroup('Old', added)];
+const [changedGroup, deletedGroup] = [
+  await groups.createGroup('Sales', removed),
+  await groups.createGroup('Old', added),
+];
 await untilMembers(admin, changedGroup, groupsBot, removed);
 await untilMembers(admin, deletedGroup, groupsBot, added);
 await server.restart({ 'accounts.registration': 'invite' });
@@ -89,7 +96,10 @@ await admin.call('suspend_user', { user: (await logInEmbedded(shop, 'abusive')).
 await admin.call('set_confinement', { user: kiosk.handle, is_confined: true });
 await admin.call('create_token', { user: forum.handle, scopes: ['embed'], confine: true });
 await groups.send('DELETE', `/Groups/${deletedGroup.id}`);
-await groups.patchGroup(changedGroup, { op: 'replace', value: { displayName: 'Export', members: [{ value: added.id }] } });
+await groups.patchGroup(changedGroup, {
+  op: 'replace',
+  value: { displayName: 'Export', members: [{ value: added.id }] },
+});
 const laterGroup = await groups.createGroup('Sales', removed);
 await untilMembers(admin, changedGroup, groupsBot, added);
 await untilMembers(admin, laterGroup, groupsBot, removed);
@@ -142,17 +152,24 @@ test('a_scim_client_finds_the_user_that_it_deactivated_and_can_reactivate_them',
 });
 
 test('chats_follow_the_latest_state_of_their_scim_groups', async () => {
-  for (const [group, title, member] of [[changedGroup, 'Export', added], [laterGroup, 'Sales', removed]] as const) {
+  for (const [group, title, member] of [
+    [changedGroup, 'Export', added],
+    [laterGroup, 'Sales', removed],
+  ] as const) {
     assert.deepEqual(await groups.find(`displayName eq "${title}"`, '/Groups'), [group.id]);
     await untilMembers(admin, group, groupsBot, member);
-    await until('the title follows', async () => (await admin.call('get_managed_group', { conversation: group.id })).title === title);
+    await until(
+      'the title follows',
+      async () => (await admin.call('get_managed_group', { conversation: group.id })).title === title,
+    );
   }
   await fails(groups.send('GET', `/Groups/${deletedGroup.id}`), 404);
   await untilMembers(admin, deletedGroup, groupsBot, added);
 });
 
 test('an_application_that_was_confined_later_stays_confined', async () => {
-  for (const application of [kiosk, forum]) await fails((await logInEmbedded(application)).createGroup(), 403, 'CONFINED');
+  for (const application of [kiosk, forum])
+    await fails((await logInEmbedded(application)).createGroup(), 403, 'CONFINED');
   assertHas(await customer.call('get_me'), { is_confined: false });
 });
 

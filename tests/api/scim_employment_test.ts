@@ -17,13 +17,22 @@ await switchToNewCell(nodes);
 const scim = new ScimClient(bot.at(nodes[1]));
 
 const newAddress = () => `${newHandle('staff')}@example.org`;
-const named = (givenName: string, familyName: string) => ({ name: { givenName, familyName }, displayName: `${givenName} ${familyName}` });
+const named = (givenName: string, familyName: string) => ({
+  name: { givenName, familyName },
+  displayName: `${givenName} ${familyName}`,
+});
 const addressed = (userName: string) => ({ userName, emails: [{ value: userName, type: 'work', primary: true }] });
-const newPerson = (givenName = 'Ana', address = newAddress()) => ({ ...named(givenName, 'Ruiz'), ...addressed(address), externalId: randomUUID(), active: true });
+const newPerson = (givenName = 'Ana', address = newAddress()) => ({
+  ...named(givenName, 'Ruiz'),
+  ...addressed(address),
+  externalId: randomUUID(),
+  active: true,
+});
 type Person = ReturnType<typeof newPerson>;
 
 const account = ({ id }: Resource) => ({ user: `id:${id}` });
-const isHeld = async (request: Promise<unknown>) => assert.match(await failsAs(request, 409, 'uniqueness'), /approve-return/);
+const isHeld = async (request: Promise<unknown>) =>
+  assert.match(await failsAs(request, 409, 'uniqueness'), /approve-return/);
 const put = (stored: ScimUser, changes: object) => scim.send('PUT', `/Users/${stored.id}`, { ...stored, ...changes });
 
 const pathsOf = (person: Person | ScimUser): Record<string, string | undefined> => ({
@@ -40,11 +49,11 @@ const pathsOf = (person: Person | ScimUser): Record<string, string | undefined> 
 type Provider = (stored: ScimUser, person: Person) => Promise<ScimUser>;
 const providers = {
   a_custom_okta_application: put,
-  async an_okta_catalog_application(stored, person) {
+  an_okta_catalog_application: async (stored, person) => {
     const current = stored.active === person.active ? stored : await scim.setActive(stored, person.active);
     return person.active ? put(current, person) : current;
   },
-  async entra_id(stored, person) {
+  entra_id: async (stored, person) => {
     assert.deepEqual(await scim.find(`id eq "${stored.id}" and manager eq "${admin.id}"`), []);
     const changes = Object.entries(pathsOf(person)).filter(([path, value]) => pathsOf(stored)[path] !== value);
     const manager = { op: 'Add', path: 'manager', value: [{ value: admin.id }] };
@@ -136,6 +145,20 @@ test('a_new_name_waits_for_approval_even_if_it_arrives_before_the_reactivation',
   assert.deepEqual(pluck(entries, 'action').slice(0, 2), ['scim.approve', 'scim.hold']);
 });
 
+test('a_successor_waits_even_if_okta_reactivates_first_and_sends_no_external_id', async () => {
+  const [user] = await newLeaver();
+  await isHeld(put(await scim.setActive(user, true), { ...named('Alba', 'Ruiz'), externalId: undefined }));
+  assertHas(await admin.call('get_user', account(user)), { name: 'Ana Ruiz', is_suspended: true });
+});
+
+test('a_leaver_returns_after_the_provider_has_withdrawn_a_successor', async () => {
+  const [user, ana] = await newLeaver();
+  await isHeld(assign(providers.entra_id, newPerson('Alba', ana.userName)));
+  await scim.setActive(user, false);
+  await fails(admin.call('approve_scim_return', account(user)), 400);
+  assertHas(await scim.setActive(user, true), ana);
+});
+
 test('an_approval_does_not_end_an_administrators_suspension', async () => {
   const [user] = await newLeaver();
   await admin.call('suspend_user', account(user));
@@ -148,7 +171,12 @@ test('a_refused_request_applies_only_its_deactivation', async () => {
   const other = await scim.create(newPerson());
   const deactivation = { op: 'Replace', path: 'active', value: 'False' };
   const patch = (path: string, value: string) => (user: ScimUser) =>
-    scim.patch(user, { op: 'Replace', path: 'displayName', value: 'Other' }, { op: 'Replace', path, value }, deactivation);
+    scim.patch(
+      user,
+      { op: 'Replace', path: 'displayName', value: 'Other' },
+      { op: 'Replace', path, value },
+      deactivation,
+    );
   for (const [request, status, type] of [
     [patch('externalId', 'another'), 400, 'mutability'],
     [patch('shoeSize', '38'), 400, 'invalidPath'],

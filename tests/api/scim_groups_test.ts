@@ -7,7 +7,15 @@ import { until } from '../harness/node/until.mjs';
 import { assertHas, pluck } from './harness/assertions.ts';
 import { switchToNewCell } from './harness/cells.ts';
 import { fails, type Schemas } from './harness/client.ts';
-import { failsAs, groupSchema, references, type Resource, ScimClient, type ScimGroup, untilMembers } from './harness/scim.ts';
+import {
+  failsAs,
+  groupSchema,
+  references,
+  type Resource,
+  ScimClient,
+  type ScimGroup,
+  untilMembers,
+} from './harness/scim.ts';
 import { Server } from './harness/server.ts';
 import { newAdmin, newBot, newHandle, newUser, newUserIds } from './harness/users.ts';
 
@@ -15,14 +23,16 @@ const nodes = await Server.startCluster();
 const [admin, ana] = [await newAdmin(nodes[0]), await newUser(nodes[2])];
 await switchToNewCell(nodes);
 const [bot, beto, carla] = [await newBot(admin, ['scim']), await newUser(nodes[2]), await newUser(nodes[0])];
-for (const { handle } of [ana, beto, carla]) await admin.call('assign_scim', { user: handle, bot: bot.handle, external_id: handle });
+for (const { handle } of [ana, beto, carla])
+  await admin.call('assign_scim', { user: handle, bot: bot.handle, external_id: handle });
 const scim = new ScimClient(bot.at(nodes[1]));
 
 const newGroup = (...members: Resource[]) => scim.createGroup(newHandle('team'), ...members);
 const hire = () => scim.create({ userName: newHandle('staff') });
 const read = ({ id }: Resource, query = '') => scim.send<ScimGroup>('GET', `/Groups/${id}?${query}`);
 const chatOf = ({ id }: Resource) => admin.call('get_managed_group', { conversation: id });
-const untilTitle = (group: Resource, title: string) => until(`the title is ${title}`, async () => (await chatOf(group)).title === title);
+const untilTitle = (group: Resource, title: string) =>
+  until(`the title is ${title}`, async () => (await chatOf(group)).title === title);
 
 async function expectMembers(group: ScimGroup, ...members: Resource[]): Promise<void> {
   assert.deepEqual(pluck(group.members ?? [], 'value').sort(), pluck(members, 'id').sort());
@@ -38,12 +48,14 @@ test('okta_creates_renames_and_replaces_a_group', async () => {
 
   const removal = { op: 'remove', path: `members[value eq "${ana.id}"]` };
   const addition = { op: 'add', path: 'members', value: [{ value: carla.id, display: 'carla@example.org' }] };
-  for (let attempt = 0; attempt < 2; attempt++) await expectMembers(await scim.patchGroup(group, removal, addition), beto, carla);
+  for (let attempt = 0; attempt < 2; attempt++)
+    await expectMembers(await scim.patchGroup(group, removal, addition), beto, carla);
   await beto.send(group.id, 'Prices');
   assert.deepEqual([await ana.texts(group.id), await carla.texts(group.id)], [[], ['Prices']]);
 
   await expectMembers(await scim.changeMembers(group, 'replace', ana, carla), ana, carla);
-  const put = (members?: object[]) => scim.send<ScimGroup>('PUT', `/Groups/${group.id}`, { displayName: 'Export', members });
+  const put = (members?: object[]) =>
+    scim.send<ScimGroup>('PUT', `/Groups/${group.id}`, { displayName: 'Export', members });
   await expectMembers(await put(references(beto)), beto);
   await expectMembers(await put(), beto);
   await expectMembers(await put([]));
@@ -53,7 +65,11 @@ test('entra_id_finds_a_group_and_removes_members_by_value', async () => {
   const find = (filter: string) => scim.find(filter, '/Groups');
   const sent = { displayName: 'Área legal', externalId: randomUUID() };
   assert.deepEqual(await find('displayName eq "Área legal"'), []);
-  const group = await scim.send<ScimGroup>('POST', '/Groups', { schemas: [groupSchema], meta: { resourceType: 'Group' }, ...sent });
+  const group = await scim.send<ScimGroup>('POST', '/Groups', {
+    schemas: [groupSchema],
+    meta: { resourceType: 'Group' },
+    ...sent,
+  });
   const change = (op: string, { id }: Resource) => ({ op, path: 'members', value: [{ $ref: null, value: id }] });
   await expectMembers(await scim.patchGroup(group, change('Add', ana), change('Add', beto)), ana, beto);
   await expectMembers(await scim.patchGroup(group, change('Remove', ana)), beto);
@@ -63,7 +79,12 @@ test('entra_id_finds_a_group_and_removes_members_by_value', async () => {
   await scim.patchGroup(group, { op: 'Replace', path: 'displayName', value: 'Legal' });
   await untilTitle(group, 'Legal');
   const byId = `id eq "${group.id}" and`;
-  for (const filter of ['displayName eq "LEGAL"', `externalId eq "${sent.externalId}"`, `${byId} members eq "${beto.id}"`, `${byId} members[value eq "${beto.id}"]`])
+  for (const filter of [
+    'displayName eq "LEGAL"',
+    `externalId eq "${sent.externalId}"`,
+    `${byId} members eq "${beto.id}"`,
+    `${byId} members[value eq "${beto.id}"]`,
+  ])
     assert.deepEqual(await find(filter), [group.id], filter);
   for (const filter of ['displayName eq "Área legal"', `${byId} members eq "${ana.id}"`, 'id eq "none"'])
     assert.deepEqual(await find(filter), [], filter);
@@ -91,7 +112,12 @@ test('concurrent_requests_at_all_nodes_lose_no_change_and_create_one_group', asy
   const clients = [...nodes, ...nodes, ...nodes].map((node) => new ScimClient(bot.at(node)));
   const moves = await Promise.all(clients.map(async (client) => ({ client, from: await hire(), to: await hire() })));
   const group = await newGroup(...pluck(moves, 'from'));
-  await Promise.all(moves.flatMap(({ client, from, to }) => [client.changeMembers(group, 'add', to), client.changeMembers(group, 'remove', from)]));
+  await Promise.all(
+    moves.flatMap(({ client, from, to }) => [
+      client.changeMembers(group, 'add', to),
+      client.changeMembers(group, 'remove', from),
+    ]),
+  );
   await expectMembers(await read(group), ...pluck(moves, 'to'));
 
   const creations = await Promise.all(clients.map((client) => client.raw('POST', '/Groups', { displayName: 'Once' })));
@@ -104,7 +130,7 @@ test('a_deleted_user_is_removed_and_a_member_who_has_left_stays_out', async () =
   await scim.send('DELETE', `/Users/${leaver.id}`);
   await expectMembers(await read(group), ana);
   await ana.call('remove_member', { conversation: group.id, user: ana.handle });
-  await scim.changeMembers(group, 'replace', ana, beto);
+  await scim.changeMembers(group, 'replace', ana, beto, leaver);
   await untilMembers(admin, group, bot, beto);
 });
 
@@ -124,6 +150,15 @@ test('an_assigned_group_keeps_its_title_and_its_other_members', async () => {
   await untilMembers(admin, group, admin, ana, carla);
 });
 
+test('a_new_member_inherits_the_group_of_the_owner_whom_they_replace', async () => {
+  const group = { id: await ana.createGroup() };
+  await admin.call('assign_scim_group', { conversation: group.id, bot: bot.handle });
+  await scim.changeMembers(group, 'add', ana, carla);
+  await untilMembers(admin, group, ana, carla);
+  await scim.changeMembers(group, 'replace', beto);
+  await untilMembers(admin, group, beto);
+});
+
 test('a_client_reaches_neither_the_groups_nor_the_users_of_another', async () => {
   const [group, rivalBot] = [await scim.createGroup('Finance', ana), await newBot(admin, ['scim'])];
   const [rival, path] = [new ScimClient(rivalBot), `/Groups/${group.id}`];
@@ -137,7 +172,9 @@ test('a_client_reaches_neither_the_groups_nor_the_users_of_another', async () =>
   assert.deepEqual(await read(group), group);
 
   const own = [await rival.createGroup('Finance'), await rival.createGroup('Audit')];
-  const pages = await Promise.all([1, 2, 3].map((start) => rival.send<Schemas['ScimGroupPage']>('GET', `/Groups?startIndex=${start}&count=1`)));
+  const pages = await Promise.all(
+    [1, 2, 3].map((start) => rival.send<Schemas['ScimGroupPage']>('GET', `/Groups?startIndex=${start}&count=1`)),
+  );
   assert.deepEqual(pluck(pages, 'totalResults'), [2, 2, 2]);
   assert.deepEqual(pages.flatMap(({ Resources }) => pluck(Resources, 'id')).sort(), pluck(own, 'id').sort());
 });
@@ -148,10 +185,15 @@ test('a_refused_request_changes_nothing', async () => {
     [{ op: 'add', path: 'members', value: references(admin) }, 400, 'invalidValue'],
     [{ op: 'add', path: 'members', value: references(other) }, 400, 'invalidValue'],
     [{ op: 'remove', path: 'members[display eq "ana"]' }, 400, 'invalidPath'],
+    [{ op: 'replace', path: 'members' }, 400, 'invalidValue'],
     [{ op: 'remove', path: 'displayName' }, 400, 'invalidValue'],
     [{ op: 'replace', path: 'displayName', value: other.displayName }, 409, 'uniqueness'],
   ] as const)
-    await failsAs(scim.patchGroup(group, { op: 'add', path: 'members', value: references(beto) }, operation), status, type);
+    await failsAs(
+      scim.patchGroup(group, { op: 'add', path: 'members', value: references(beto) }, operation),
+      status,
+      type,
+    );
   assert.deepEqual(await read(group), group);
 });
 

@@ -232,7 +232,12 @@ test('a_refused_request_names_its_fault_and_changes_nothing', async () => {
 test('a_filter_selects_an_email_address_and_a_query_selects_attributes', async () => {
   const user = await scim.create({ ...newPerson(), displayName: 'Ana', emails: [{ value: 'ana@example.org' }] });
   const keysFor = async (query: string) => Object.keys(await scim.send('GET', `/Users/${user.id}?${query}`)).sort();
-  assert.deepEqual(await keysFor(`attributes=USERNAME,${userSchema}:emails.value`), ['emails', 'id', 'schemas', 'userName']);
+  assert.deepEqual(await keysFor(`attributes=USERNAME,${userSchema}:emails.value`), [
+    'emails',
+    'id',
+    'schemas',
+    'userName',
+  ]);
   const others = Object.keys(user).filter((key) => key !== 'emails');
   assert.deepEqual(await keysFor('excludedAttributes=emails,id'), others.sort());
   const { Resources } = await scim.list(`attributes=userName&filter=id eq "${user.id}"`);

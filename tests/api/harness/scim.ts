@@ -12,7 +12,7 @@ export interface Resource {
   id: string;
 }
 export type ScimGroup = Schemas['ScimGroup'] & Resource;
-export type ScimUser = Schemas['ScimUser'] & Resource;
+export type ScimUser = Schemas['ScimUser'] & Resource & { userName: string };
 
 export const accountOf = (user: ScimUser) => {
   const { handle = '', suspended } = user['urn:chasqui:scim:2.0:User'] ?? {};
