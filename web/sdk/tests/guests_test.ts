@@ -64,7 +64,7 @@ test('a_refused_upload_fails_if_the_login_is_still_valid', options, async (t) =>
   const chat = await guest.conversation('shop');
   const problem = JSON.stringify({ code: 'UNAUTHENTICATED', reason: 'LOGIN_EXPIRED' });
   t.mock.method(globalThis, 'fetch', () => Promise.resolve(new Response(problem, { status: 401 })));
-  await assert.rejects(chat.send('receipt', withFile()).until('accepted'), { code: 'UNAUTHENTICATED' });
+  await assert.rejects(chat.send('receipt', withFile()).until('accepted'), { code: 'PERMISSION_DENIED' });
   await chat.send('still here').until('accepted');
 });
 

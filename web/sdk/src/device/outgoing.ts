@@ -243,6 +243,7 @@ export class Outgoing {
   }
   async #bring(file: FileWanted, place: Place, signal: AbortSignal): Promise<void> {
     const { transport, tell } = this.#owner;
+    const { secret } = this.#owner.login();
     const end = (answer: { attachment?: Attachment; status?: { code: Code; message: string } }): void => {
       if (answer.attachment) this.#recordUpload(place, file.place, answer.attachment);
       if (!signal.aborted) transport.tell({ case: 'fileBrought', value: { file, ...answer } });
@@ -259,15 +260,19 @@ export class Outgoing {
           : this.#upload(file, attachment, progress, signal)),
       });
     } catch (thrown) {
-      if (signal.aborted) return;
-      const { code, message, retryAfterMs } = asError(thrown);
+      const error = asError(thrown);
       // If the login has ended, this aborts `signal`, and the upload resumes after the next login.
-      if (code === 'UNAUTHENTICATED') await this.#owner.verifyLogin();
-      // The core retries RESOURCE_EXHAUSTED, and a guest's quota would delay all later messages for hours.
-      const isOverQuota =
-        code === 'RESOURCE_EXHAUSTED' && retryAfterMs > transferRetryMs && this.#owner.login().guestMode === 'confined';
-      end({ status: { code: isOverQuota ? Code.OUT_OF_RANGE : Code[code], message } });
+      if (error.code === 'UNAUTHENTICATED' && !signal.aborted) await this.#owner.verifyLogin();
+      end({ status: { code: this.#uploadFailureCode(error, secret), message: error.message } });
     }
+  }
+  // The core retries UNAUTHENTICATED and RESOURCE_EXHAUSTED without a limit, while all later messages wait. That helps
+  // only if the device has a new secret, or if the quota refills soon.
+  #uploadFailureCode({ code, retryAfterMs }: ChasquiError, usedSecret: string): Code {
+    const { secret, guestMode } = this.#owner.login();
+    if (code === 'UNAUTHENTICATED' && secret === usedSecret) return Code.PERMISSION_DENIED;
+    const isOverQuota = code === 'RESOURCE_EXHAUSTED' && guestMode === 'confined' && retryAfterMs > transferRetryMs;
+    return isOverQuota ? Code.OUT_OF_RANGE : Code[code];
   }
   #recordUpload(place: Place, index: number, attachment: Attachment): void {
     const sent = this.#sending.get(keyOf(place));
