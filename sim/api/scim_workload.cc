@@ -49,6 +49,7 @@ void ScimWorkload::step(Directory& directory, int left) {
   } else {
     administer(directory, external_id, known->second);
   }
+  if (directory.dice.chance(600'000)) change_group(directory);
   world_.http_api.after(directory.dice.log_roll(1, 1'000), [this, &directory, left] { step(directory, left - 1); });
 }
 
@@ -79,6 +80,24 @@ void ScimWorkload::change(Directory& directory, const Person& person) {
   if (directory.dice.chance(400'000))
     request.mutable_attributes()->set_user_name(absl::StrCat(directory.bot, ".name", directory.dice.roll(1, 3)));
   clients_.call(exchange);
+}
+
+void ScimWorkload::change_group(Directory& directory) {
+  api::ScimGroupChange change;
+  change.set_display_name(absl::StrCat("Team ", directory.dice.roll(1, 2)));
+  for (const auto& [external_id, person] : directory.people)
+    directory.dice.chance(500'000) ? change.add_added(person.id) : change.add_removed(person.id);
+  ApiExchange exchange;
+  exchange.token = directory.token;
+  if (directory.group.empty()) {
+    *exchange.prepare<api::ScimGroupCreateRequest>(api::Operation::create_scim_group).mutable_change() = change;
+  } else {
+    auto& request = exchange.prepare<api::ScimGroupUpdateRequest>(api::Operation::patch_scim_group);
+    request.set_id(directory.group);
+    *request.mutable_change() = change;
+  }
+  clients_.call(exchange,
+                [&directory](const ApiExchange& done) { directory.group = done.result<api::ScimGroup>().id(); });
 }
 
 void ScimWorkload::administer(Directory& directory, const std::string& external_id, const Person& person) {

@@ -1,5 +1,6 @@
-// SCIM clients provision, rename, deactivate and delete a few people, while the operator suspends, restores and
-// reassigns them, and the people log in. The requests race for the same userNames and externalIds. I59 checks them.
+// SCIM clients provision, rename, deactivate and delete a few people, and keep them in a group, while the operator
+// suspends, restores and reassigns them, and the people log in. The requests race for the same userNames and
+// externalIds. I59 checks them.
 #pragma once
 
 #include <cstdint>
@@ -28,12 +29,14 @@ class ScimWorkload : public Part {
     std::string bot;  // its handle, which also begins each userName and externalId
     DeviceProof token = {};
     std::map<std::string, Person> people = {};  // by externalId
+    std::string group = {};
   };
 
   void step(Directory& directory, int left);
   void provision(Directory& directory, const std::string& external_id);
   void change(Directory& directory, const Person& person);
   void administer(Directory& directory, const std::string& external_id, const Person& person);
+  void change_group(Directory& directory);
   void log_in(const std::string& external_id);
 
   HttpClients& clients_;

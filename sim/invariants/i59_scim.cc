@@ -2,6 +2,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
+#include "core/shard/group_work.h"
 
 namespace chasqui::sim {
 
@@ -37,6 +38,23 @@ bool ScimAccounts::was_ever(const ApiExchange& exchange, UserId user, std::uint6
     if (one->since <= began) break;
   }
   return false;
+}
+
+// Nothing else in the workload changes these conversations.
+std::string ScimAccounts::outstanding() const {
+  const std::string prefix = shard::scim_group_key("");
+  const auto& rows = model_.records();
+  for (auto row = rows.lower_bound(prefix); row != rows.end() && row->first.starts_with(prefix); ++row) {
+    records::Record record;
+    record.ParseFromString(row->second);
+    const ConversationId id = ConversationId::parse(row->first.substr(prefix.size())).value_or(ConversationId());
+    const GroupModel* group = model_.group(id);
+    const auto& listed = record.scim_group().members();
+    if (group == nullptr || std::cmp_not_equal(group->size(), listed.size() + 1) ||
+        !std::ranges::all_of(listed, [group](std::uint64_t user) { return group->is_member(UserId(user)); }))
+      return absl::StrCat("the conversation ", id.hex(), " has not followed its SCIM group");
+  }
+  return {};
 }
 
 void ScimAccounts::responded(const ApiExchange& exchange) {

@@ -1,6 +1,7 @@
 // I59. A SCIM client sees and changes only its own accounts, no two of which share a userName or an externalId. A
 // response shows a state that the model had during the request, so an acknowledged deactivation has suspended the
-// account, and a reactivation has ended no suspension by an administrator.
+// account, and a reactivation has ended no suspension by an administrator. A SCIM group's conversation eventually has
+// exactly the client's bot and the listed members.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +15,7 @@ namespace chasqui::sim {
 class ScimAccounts : public ApiInvariant {
  public:
   explicit ScimAccounts(const Model& model) : ApiInvariant(59, "SCIM accounts", model) {}
+  [[nodiscard]] std::string outstanding() const override;
 
  private:
   struct State {

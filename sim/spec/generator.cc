@@ -110,6 +110,7 @@ Generator::Generator(State& state, Dice& dice) : state_(state), dice_(dice) {
   std::map<std::string_view, std::uint64_t> emphasis;
   const bool is_mostly_chat = dice_.chance(500'000);
   has_guests_ = dice_.chance(500'000);
+  has_directory_ = !is_mostly_chat && dice_.chance(500'000);
   for (const Operation& operation : operations_) {
     std::uint64_t factor = emphasis.try_emplace(area_of(operation), dice_.chance(250'000) ? 5 : 1).first->second;
     if (is_mostly_chat)
@@ -139,6 +140,10 @@ const Operation& Generator::choose_operation() {
   if (bots == 0 && dice_.chance(200'000)) return named("create_token");
   if (has_guests_ && guests < 2 && dice_.chance(200'000))
     return named(callers_of(named("log_in_embedded")).empty() ? "create_token" : "log_in_embedded");
+  constexpr const char* employment[] = {"create_scim_user",  "patch_scim_user",     "patch_scim_user",
+                                        "replace_scim_user", "approve_scim_return", "patch_scim_group"};
+  if (has_directory_ && dice_.chance(200'000))
+    return named(callers_of(named("create_scim_user")).empty() ? "create_token" : any_of(dice_, employment));
   const auto groups = std::ranges::count_if(state_.conversations, [this](const auto& one) {
     return one.first.is_group() && state_.model.group(one.first)->size() > 1;
   });

@@ -42,7 +42,8 @@ class Generator {
   std::vector<const Operation*> weighted_;  // each as often as its weight says
   std::set<std::string> tested_;            // refusals, and operations with their result and situation
   bool has_guests_ = false;
-  bool may_observe_ = false;  // the last request has changed something
+  bool has_directory_ = false;  // which provisions users and groups through SCIM
+  bool may_observe_ = false;    // the last request has changed something
   std::vector<Request> retries_;
   std::optional<Request> next_;
   // A burst repeats one operation on one target, in order to reach limits.

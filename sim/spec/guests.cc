@@ -81,7 +81,8 @@ bool may_know_of(const State& state, UserId user, UserId other) {
 
 bool may_send(const State& state, UserId user, const ConversationId& id, const client::Payload& payload) {
   const client::About::Kind kind = payload.about().kind();
-  if (!is_confined(state, user) || payload.change().has_leave() || kind == client::About::DELETION) return true;
+  if (!is_confined(state, user) || payload.change().has_leave()) return true;
+  if (kind == client::About::DELETION && (id.is_group() || id.is_with_oneself() || state.model.head(id))) return true;
   if (payload.has_change() && (!payload.change().has_join() || !payload.change().join().secret().empty())) return false;
   if (payload.has_timer() || kind == client::About::PIN || kind == client::About::UNPIN) return false;
   return (!payload.has_call() || kind == client::About::CALL_END) && may_write_in(state, user, id);

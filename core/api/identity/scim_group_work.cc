@@ -67,6 +67,12 @@ Task<> remove_scim_member(Call& call, const StoredScimGroup& known, const Stored
 Task<> follow_scim_members(Call& call, const StoredScimGroup& known, records::ScimProgress& progress) {
   const auto& wanted = known.group.members();
   std::set<std::uint64_t> unsettled(progress.unsettled().begin(), progress.unsettled().end());
+  // The client has taken back a change that an interrupted run may still have in flight, so that must end first.
+  const auto is_reversed = [&](std::uint64_t user) {
+    return std::ranges::binary_search(wanted, user) != std::ranges::binary_search(progress.members(), user);
+  };
+  if (std::ranges::any_of(unsettled, is_reversed))
+    co_await call.sleep(2 * static_cast<std::int64_t>(call.limits().deadline_ms_max));
   std::ranges::set_symmetric_difference(wanted, progress.members(), std::inserter(unsettled, unsettled.end()));
   progress.mutable_unsettled()->Assign(unsettled.begin(), unsettled.end());
   progress.mutable_members()->CopyFrom(wanted);

@@ -38,8 +38,6 @@ void describe_link(const std::string& hash, const GroupGrantsModel::Link& link, 
 }
 
 client::GroupPreview preview_of(Step& step, const ConversationId& id, const std::string& secret) {
-  step.stop_if(!secret.empty() && is_confined(step.state, step.caller_id()), client::PERMISSION_DENIED,
-               Reason::CONFINED);
   const GroupModel* group = step.state.model.group(id);
   step.stop_if(group == nullptr, client::PERMISSION_DENIED);
   const UserId caller = step.caller_id();
@@ -141,6 +139,8 @@ void http::join_group(Step& step, const api::JoinGroupRequest& request, api::Acc
 }
 
 void http::preview_group(Step& step, const api::JoinGroupRequest& request, api::GroupPreview& expected) {
+  step.refuse_if(!request.secret().empty() && is_confined(step.state, step.caller_id()), client::PERMISSION_DENIED,
+                 Reason::CONFINED);
   const client::GroupPreview preview = preview_of(step, step.group(request.conversation()), request.secret());
   expected.set_title(preview.title());
   if (request.secret().empty()) return expected.mutable_invited_by()->set_id(preview.invited_by());
@@ -151,6 +151,8 @@ void http::preview_group(Step& step, const api::JoinGroupRequest& request, api::
 }
 
 void frames::preview_group(Step& step, const client::ClientFrame& frame, client::ServerFrame& expected) {
+  step.refuse_if(!frame.preview_group().secret().empty() && is_confined(step.state, step.caller_id()),
+                 client::PERMISSION_DENIED, Reason::CONFINED);
   *expected.mutable_group_preview() =
       preview_of(step, step.group(hex(frame.preview_group().conversation())), frame.preview_group().secret());
 }

@@ -85,6 +85,9 @@ void change_scim_group(Step& step, ConversationId id, const api::ScimGroupChange
                                               (account.is_deleted || account.scim.bot != wanted.bot);
                                      }),
                  client::INVALID_ARGUMENT);
+  // Taking back an unsettled change takes longer than a response may.
+  step.assume(std::ranges::all_of(
+      wanted.unsettled, [&](UserId user) { return members.contains(user) == wanted.members().contains(user); }));
   step.accept();
   std::erase_if(members, [&](UserId user) {
     return step.state.accounts.at(user).scim.is_deleted && !wanted.members().contains(user);
