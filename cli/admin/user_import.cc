@@ -99,7 +99,7 @@ absl::StatusOr<Target> open_scim_target(const ApiClient& admin, const Options& o
   if (!scim.ok()) return scim.status();
   // The admin socket of another server would not reveal who has been deleted.
   const std::string bot = token->substr(0, token->find('.'));
-  const absl::Status owner = admin.call("GET", "/v1/admin/users/id:" + bot).status();
+  absl::Status owner = admin.call("GET", "/v1/admin/users/id:" + bot).status();
   if (absl::IsNotFound(owner))
     return usage_error(
         "the SCIM token belongs to no bot of this server: create one with `chasqui admin bot token BOT --scope scim`");
