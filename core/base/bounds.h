@@ -77,7 +77,7 @@
     "Minimum length of a username (handle). A shorter one fails with INVALID_ARGUMENT. A value below 3 acts as 3.")    \
   X(handle_bytes_max, 32, 32, "bytes",                                                                                 \
     "Maximum length of a username (handle). A longer one fails with INVALID_ARGUMENT. A value above 32 acts as 32.")   \
-  X(password_bytes_min, 15, 8, "bytes",                                                                                \
+  X(password_bytes_min, 15, 8, "characters",                                                                           \
     "Minimum password length, following NIST SP 800-63B-4 for single-factor login. A shorter password fails with "     \
     "INVALID_ARGUMENT.")                                                                                               \
   X(password_bytes_max, 256, 256, "bytes", "Maximum password length. A longer password fails with INVALID_ARGUMENT.")  \
