@@ -544,6 +544,23 @@ void Gateway::measure_delivery(Now now, std::string_view event) {
   delivered_.add(milliseconds(std::max<std::int64_t>(0, now.wall.ms - parsed.time_ms())));
 }
 
+namespace {
+
+// A confined guest sees only the presence of fellow members. Its next Watch restores what another group still allows.
+void unwatch_departed(Session& session, std::string_view serialized) {
+  client::Event event;
+  if (!event.ParseFromString(std::string(serialized)) || !event.has_change()) return;
+  const client::GroupChange& change = event.change();
+  const UserId departed(change.has_leave() ? event.sender() : change.remove().user());
+  const auto is_lost = [&](UserId user) {
+    return user == departed || departed == session.user || change.has_delete_group();
+  };
+  std::erase_if(session.watched, is_lost);
+  std::erase_if(session.to_watch, is_lost);
+}
+
+}  // namespace
+
 void Gateway::push(Now now, std::span<const UserId> users, const ConversationId& conversation, Seq seq,
                    std::string_view event, Outputs& out) {
   absl::InlinedVector<SessionId, 8> ids;  // miss() may end one of them
@@ -558,6 +575,7 @@ void Gateway::push(Now now, std::span<const UserId> users, const ConversationId&
   const Author author = author_of(event);
   for (const SessionId id : ids) {
     Session& session = *find(id);
+    if (session.confined_to) unwatch_departed(session, event);
     // The sending device itself gets an Accepted.
     if (author.user == session.user && author.device != session.device)
       await_receipts_of_push(now, session, conversation, seq);

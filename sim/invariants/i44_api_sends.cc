@@ -1,5 +1,7 @@
 #include "sim/invariants/i44_api_sends.h"
 
+#include "core/shard/group_work.h"
+
 namespace chasqui::sim {
 
 // A request without a key is made once, and must not be stored twice either.
@@ -31,6 +33,12 @@ void ApiSends::check_origin(const ConversationId& conversation, Seq seq) {
                             (event.change->has_leave() || event.change->set_role().role() == client::OWNER) &&
                             accounts_.departed().contains(event.sender);
   if (event.device || event.by_moderator || is_departure || event.sender == server_user) return;
+  // A job creates and renames a SCIM group, and I59 checks the result.
+  if (event.change && (event.change->has_create() || event.change->has_edit()) &&
+      conversation.is_group_of(event.sender) &&
+      model_.records().contains(shard::scim_group_key(conversation.bytes()))) {
+    return;
+  }
   const std::string subject = event_name(conversation, seq);
   if (event.text.empty()) {
     Textless& known =

@@ -24,6 +24,7 @@ std::string audited_as(std::optional<api::Operation> operation) {
                                                                        {create_invitation, "invitation.create"},
                                                                        {revoke_invitation, "invitation.revoke"},
                                                                        {keep_grant, "grant.keep"},
+                                                                       {set_confinement, "bot.confinement"},
                                                                        {set_default_group, "group.default"},
                                                                        {unset_default_group, "group.default"},
                                                                        {create_bot, "bot.create"},

@@ -327,8 +327,7 @@ void draw_audits(Plan& plan) {
   const std::uint64_t watched = dice.log_roll(1, plan.owners.size());  // few, so that they have old versions
   const Time end = Time{plan.seconds} * second;
   for (Time at = second; at < end; at += static_cast<Time>(dice.roll(1, 2 * static_cast<std::uint64_t>(gap)))) {
-    Item item{.at = at, .kind = ItemKind::Audit};
-    item.subject = static_cast<std::uint32_t>(dice.roll(0, watched - 1));
+    Item item{.at = at, .kind = ItemKind::Audit, .subject = static_cast<std::uint32_t>(dice.roll(0, watched - 1))};
     item.object = static_cast<std::uint32_t>(dice.roll(0, 1'000));
     plan.items.push_back(item);
   }

@@ -1,6 +1,7 @@
 #include "sim/spec/live_updates.h"
 
 #include "sim/spec/accounts.h"
+#include "sim/spec/guests.h"
 #include "sim/spec/reading.h"
 
 namespace chasqui::sim::spec {
@@ -97,7 +98,7 @@ void LiveUpdates::check_head(const Account& reader, const ConversationId& id) {
 }
 
 void LiveUpdates::check_step(const State& state, const Account& reader, bool is_lossy) {
-  std::erase_if(earlier_marks_, [&](const auto& one) {
+  const std::size_t departures = std::erase_if(earlier_marks_, [&](const auto& one) {
     return !is_member(state, one.first.first, reader.id) || !is_member(state, one.first.first, one.first.second);
   });
   for (const auto& [id, chat] : reader.chats) {
@@ -130,6 +131,7 @@ void LiveUpdates::check_step(const State& state, const Account& reader, bool is_
   received_heads_.clear();
   is_first_step_ = false;
   check_presence(state, reader);
+  if (departures > 0 && is_confined(state, reader.id)) watch(state, {});  // The server may end its watches.
   saw_reads_ = reader.privacy.read_receipts();
 }
 

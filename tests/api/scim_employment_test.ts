@@ -145,6 +145,15 @@ test('a_new_name_waits_for_approval_even_if_it_arrives_before_the_reactivation',
   assert.deepEqual(pluck(entries, 'action').slice(0, 2), ['scim.approve', 'scim.hold']);
 });
 
+test('an_approved_creation_can_be_repeated', async () => {
+  const [user, ana] = await newLeaver();
+  const renamed = { ...ana, ...named('Ana', 'Vega') };
+  await isHeld(scim.create(renamed));
+  await admin.call('approve_scim_return', account(user));
+  assertHas(await scim.create(renamed), { id: user.id, active: true });
+  await failsAs(scim.create(ana), 409, 'uniqueness');
+});
+
 test('a_successor_waits_even_if_okta_reactivates_first_and_sends_no_external_id', async () => {
   const [user] = await newLeaver();
   await isHeld(put(await scim.setActive(user, true), { ...named('Alba', 'Ruiz'), externalId: undefined }));
@@ -211,6 +220,16 @@ test('with_single_sign_on', async (t) => {
     assertHas(await assign(providers.entra_id, rehired), { ...rehired, id: user.id });
     assert.equal((await bySso(user, rehired)).id, user.id);
     await fails(bySso(user, ana), 403);
+  });
+
+  await t.test('an_approval_does_not_take_the_identity_of_another_account', async () => {
+    const [user] = await newLeaver();
+    const other = await scim.create(newPerson());
+    await admin.call('unassign_scim', account(other));
+    await isHeld(put(user, { externalId: other.externalId, active: true }));
+    await isHeld(scim.setActive(user, true));
+    await fails(admin.call('approve_scim_return', account(user)), 409);
+    assertHas(await admin.call('get_user', account(user)), { is_suspended: true });
   });
 
   await t.test('a_release_gives_a_reused_external_id_to_a_new_account', async () => {

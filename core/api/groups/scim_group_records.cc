@@ -105,14 +105,15 @@ Task<bool> try_store_scim_group(Call& call, const StoredScimGroup& known, record
   co_return is_stored;
 }
 
-Task<> await_scim_group(Call& call, ConversationId id) {
+Task<bool> await_scim_group(Call& call, ConversationId id) {
   const std::vector<std::string> wanted(1, shard::scim_group_work_key(id.bytes()));
-  const MonoTime deadline = call.now().mono + seconds(1);
-  while (call.now().mono < deadline) {
+  const MonoTime deadline = call.now().mono + seconds(10);
+  for (std::int64_t pause_ms = 10; call.now().mono < deadline; ++pause_ms) {
     const RowMap pending = co_await get_rows(call, wanted, true);
-    if (pending.empty()) co_return;
-    co_await call.sleep(10);
+    if (pending.empty()) co_return true;
+    co_await call.sleep(pause_ms);
   }
+  co_return false;
 }
 
 // A provider sends one request for each new member, and many of them at once.

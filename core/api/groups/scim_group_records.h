@@ -44,8 +44,8 @@ Task<bool> is_visible_scim_group(Call& call, UserId bot, const StoredScimGroup& 
 // Returns false if another request came first. Fails the call with ALREADY_EXISTS if the display name is taken.
 Task<bool> try_store_scim_group(Call& call, const StoredScimGroup& known, records::ScimGroup wanted,
                                 const char* action);
-// Waits for about a second at most until the conversation has followed. It never fails the call.
-Task<> await_scim_group(Call& call, ConversationId id);
+// Returns false if the conversation has not followed within ten seconds. It never fails the call.
+Task<bool> await_scim_group(Call& call, ConversationId id);
 // Call it before each attempt to store a group. It fails the call after too many.
 Task<> pace_scim_attempt(Call& call, int round);
 

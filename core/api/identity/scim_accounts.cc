@@ -129,6 +129,7 @@ Task<bool> try_change_scim(Call& call, const SignOn& own, const state::Scim& wan
   CHASQUI_ASSERT(own.account.id, "only an existing account is changed");
   const state::Scim& stored = own.account.row.security().scim();
   state::Scim compared = wanted;
+  compared.set_is_creation(stored.is_creation());
   if (!stored.has_leaver()) compared.clear_leaver();  // Without another change, the stored attributes say the same.
   if (compared.SerializeAsString() == stored.SerializeAsString()) co_return true;
   const std::vector<std::string> hashes = scim_hashes(wanted);

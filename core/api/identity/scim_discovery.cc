@@ -54,8 +54,8 @@ struct ScimSchemaAttribute {
 std::string scim_attribute_list(std::initializer_list<ScimSchemaAttribute> attributes) {
   const auto append = [](std::string* out, const ScimSchemaAttribute& one) {
     absl::StrAppend(out, R"({"name":")", one.name, R"(","type":")", one.type, R"(","mutability":")", one.mutability,
-                    R"(","multiValued":)", one.is_list ? "true" : "false",
-                    R"(,"caseExact":false,"returned":"default",)",
+                    R"(","multiValued":)", one.is_list ? "true" : "false", R"(,"caseExact":false,"returned":)",
+                    std::string_view(one.name) == "userName" ? R"("always",)" : R"("default",)",
                     one.is_key ? R"("required":true,"uniqueness":"server")" : R"("required":false,"uniqueness":"none")",
                     one.refers_to_user ? R"(,"referenceTypes":["User"])" : "",
                     one.parts.empty() ? "" : R"(,"subAttributes":)", one.parts, "}");

@@ -111,7 +111,10 @@ Task<bool> try_change_scim_group(Call& call, const StoredScimGroup& known, const
   const bool is_stored = co_await try_store_scim_group(
       call, known, wanted, known.stored.empty() ? "scim.group_create" : "scim.group_update");
   if (!is_stored) co_return false;
-  co_await await_scim_group(call, known.id);
+  const bool has_followed = co_await await_scim_group(call, known.id);
+  // The client must not take a pending removal for done. A creation removes nobody, and cannot be repeated.
+  if (!has_followed && known.client() && !known.group.is_unclaimed())
+    co_await call.fail(client::UNAVAILABLE, "the change is stored, but is still being applied: repeat the request");
   const StoredScimGroup current = co_await resolve_scim_group(call, known.id.hex());
   describe_scim_group(call, current, response);
   co_return true;

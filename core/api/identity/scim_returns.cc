@@ -126,7 +126,8 @@ Task<> approve_scim_return(Call& call, const UserRequest& request, Empty&) {
   if (!stored.has_waiting())
     co_await call.fail(client::FAILED_PRECONDITION,
                        "no reactivation of this account is waiting: reactivate the person at the provider first");
-  const state::Scim wanted = scim_attributes_in(stored.waiting());
+  state::Scim wanted = scim_attributes_in(stored.waiting());
+  wanted.set_is_creation(stored.waiting().is_creation());  // Until the next change, the client may repeat its POST.
   if (wanted.external_id() != stored.external_id()) co_await link_external_id(call, seen.user, wanted);
   const SignOn own = co_await read_sign_on(call, seen.user);
   if (own.account.row.security().scim().SerializeAsString() != stored.SerializeAsString())

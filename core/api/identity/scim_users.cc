@@ -112,7 +112,8 @@ Task<UserId> provision_scim_user(Call& call, const state::Scim& wanted) {
   for (int round = 0; round < identity_rounds_max; ++round) {
     const SignOn known = co_await find_by_scim_hash(call, hash);
     const state::Scim& stored = known.account.row.security().scim();
-    if (attempted.contains(known.user) && has_same_scim_attributes(known.account, wanted)) co_return known.user;
+    const bool is_repeated = attempted.contains(known.user) || stored.is_creation();
+    if (is_repeated && has_same_scim_attributes(known.account, wanted)) co_return known.user;
     const bool returns = stored.is_inactive() && !wanted.is_inactive() && !wanted.external_id().empty();
     if (returns && needs_return_approval(call, stored, wanted)) {
       state::Scim waiting = wanted;

@@ -391,9 +391,8 @@ void Files::check_invariants() const {
   }
   uploads_.check_invariants();
   conversations_.check_invariants();
-  for (const auto& [shard, leader] : all_asked_by_) {
+  for (const auto& [shard, leader] : all_asked_by_)
     CHASQUI_ASSERT(shards_.find(shard) != nullptr, "files are compared with rows that are here");
-  }
   for (const auto& [hash, leaders] : wanted_) CHASQUI_ASSERT(!leaders.empty(), "and who wants it here is told");
 }
 

@@ -105,7 +105,7 @@ class Projection {
 
  private:
   [[nodiscard]] bool shows(const std::string& name) const {
-    if (name == "id" || name == "schemas") return true;
+    if (name == "id" || name == "schemas" || name == "username") return true;
     const auto selects = [&name](const std::string& path) { return path.starts_with(name); };
     return (wanted_.empty() || std::ranges::any_of(wanted_, selects)) && std::ranges::count(excluded_, name) == 0;
   }

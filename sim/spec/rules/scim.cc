@@ -94,6 +94,7 @@ void store_scim(State& state, Account& user, UserId bot, const Attributes& wante
   } else if (scim.attributes.active()) {
     note_person(scim.attributes, scim.leaver);
     note_person(wanted, scim.leaver);
+    scim.waits_for_creation = false;
   }
   scim.bot = bot;
   scim.attributes = wanted;
@@ -213,7 +214,9 @@ void http::create_scim_user(Step& step, const api::ScimCreateRequest& request, a
   step.refuse_if(has_sso && wanted.external_id().empty(), client::INVALID_ARGUMENT);
   Account* returning = state.find_account([&](const Account& one) {
     const Attributes& stored = one.scim.attributes;
-    return one.scim.bot == step.caller_id() && (stored.user_name().empty() || (!stored.active() && wanted.active())) &&
+    const bool is_approved = one.scim.waits_for_creation && stored.active() && difference(stored, wanted).empty();
+    return one.scim.bot == step.caller_id() &&
+           (stored.user_name().empty() || is_approved || (!stored.active() && wanted.active())) &&
            !stored.external_id().empty() && stored.external_id() == wanted.external_id();
   });
   if (returning != nullptr && may_be_successor(state, returning->scim, wanted))
@@ -263,8 +266,10 @@ void http::approve_scim_return(Step& step, const api::UserRequest& request, api:
     link_subject(step, request.user(), wanted.external_id());
   step.accept();
   step.audit("scim.approve", user.handle(), wanted.external_id());
+  const bool is_creation = user.scim.waits_for_creation;
   store_scim(step.state, user, user.scim.bot, wanted);
   user.scim.returned_ms = 0;
+  user.scim.waits_for_creation = is_creation;
 }
 
 void http::release_scim_name(Step& step, const api::UserRequest& request, api::Empty& expected) {
