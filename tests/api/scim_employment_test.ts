@@ -227,6 +227,7 @@ test('with_single_sign_on', async (t) => {
     const other = await scim.create(newPerson());
     await admin.call('unassign_scim', account(other));
     await isHeld(put(user, { externalId: other.externalId, active: true }));
+    await scim.patch(user, { op: 'Replace', path: 'displayName', value: 'Other' });
     await isHeld(scim.setActive(user, true));
     await fails(admin.call('approve_scim_return', account(user)), 409);
     assertHas(await admin.call('get_user', account(user)), { is_suspended: true });

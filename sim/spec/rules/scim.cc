@@ -262,8 +262,11 @@ void http::approve_scim_return(Step& step, const api::UserRequest& request, api:
   step.stop_if(!user.scim.waiting, client::FAILED_PRECONDITION);
   const Attributes wanted = user.scim.waiting.value_or(Attributes());
   require_unique(step, user.scim.bot, wanted, &user);
-  if (wanted.external_id() != user.scim.attributes.external_id())
+  if (wanted.external_id() != user.scim.attributes.external_id()) {
+    // The model tells the identities of two claims apart only by their prefix, and the claim may have changed since.
+    step.assume(wanted.external_id().starts_with(step.state.policy.sso_subject_claim));
     link_subject(step, request.user(), wanted.external_id());
+  }
   step.accept();
   step.audit("scim.approve", user.handle(), wanted.external_id());
   const bool is_creation = user.scim.waits_for_creation;
