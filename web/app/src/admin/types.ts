@@ -709,7 +709,7 @@ export interface components {
         handle?: string;
         suspended?: boolean;
       };
-      userName?: string;
+      userName: string;
     };
     ScimUserPage: {
       itemsPerPage: number;
