@@ -56,7 +56,8 @@ LoggedSend command_of(const State& state, const Draft& draft) {
   send.mentions_everyone = payload.mentions_everyone();
   if (draft.conversation.has_direct_member(draft.sender) && !draft.by_moderator) {
     const Account& recipient = state.accounts.at(draft.conversation.other_than(draft.sender));
-    send.is_trusted = is_trusted(state, state.accounts.at(draft.sender), recipient);
+    send.is_trusted = !has_written(state, recipient.id, draft.sender) &&
+                      is_trusted(state, state.accounts.at(draft.sender), recipient);
   }
   if (!payload.has_change()) return send;
 

@@ -312,6 +312,9 @@ void Testbed::collect_frames(LoginId id, Session& session, client::ServerMessage
 }
 
 Deliveries Testbed::finish_step() {
+  // A node's last session stays registered until its lease has expired, and the leader's periodic check has run.
+  if (lost_kinds_.contains(peer::PeerFrame::kSessionsGone) && sessions_changed_ms_ == state_.now_ms)
+    state_.now_ms += step_ms;
   const bool is_lossy = !std::exchange(lost_kinds_, {}).empty();
   if (is_lossy) state_.now_ms += 2 * step_ms;
   while (state_.now_ms <= cluster_.now().wall.ms) state_.now_ms += step_ms;

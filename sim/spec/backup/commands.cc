@@ -72,8 +72,12 @@ void check_findings(Cluster& cluster, Dice& dice, const Contents& healthy, const
   // Nothing lists the segments of the first layout, so a missing one has no name.
   if (is_missing && path.starts_with("log/")) return;
   for (const auto* faults : {&found->fatal, &found->copied, &found->other}) {
-    for (const backup::Fault& fault : *faults)
-      require(fault.path == path && fault.is_missing == is_missing, "`verify` misjudges ", fault.path);
+    for (const backup::Fault& fault : *faults) {
+      // Without a snapshot, a restore starts earlier, and can need a finished stream whose head was lost before.
+      const bool is_old_loss = path.starts_with("shards/") && fault.path.starts_with("catalog/head-") &&
+                               fault.is_missing && !destination.objects.contains(fault.path);
+      require(is_old_loss || (fault.path == path && fault.is_missing == is_missing), "`verify` misjudges ", fault.path);
+    }
   }
   require(is_fatal || !is_needed_for_archive(healthy, path) || names(found->copied, path) || names(found->other, path),
           "`verify` does not mention it");

@@ -51,6 +51,26 @@ test('a_guest_reaches_an_outsider_only_once_they_share_a_group', options, async 
   assert.equal((await agent.once('message')).from.isGuest, true);
 });
 
+test('a_removed_guest_stops_getting_presence_at_once', options, async () => {
+  const [guest, clerk] = await Promise.all([connect('watcher'), server.register('clerk')]);
+  await clerk.setPrivacy({ presence: 'everyone' });
+  const group = await clerk.createGroup({ title: 'Returns', members: [guest.me.handle] });
+  group.send('Hello');
+  await guest.once('message');
+  for (const watcher of [guest, agent]) {
+    await Promise.all([watcher.once('presence', ({ isOnline }) => isOnline), watcher.watch('clerk')]);
+  }
+  await group.remove(guest.me.handle);
+  const chat = await guest.conversation('shop');
+  await chat.send('after the removal').until('accepted');
+
+  const updates: unknown[] = [];
+  guest.on('presence', (update) => updates.push(update));
+  await Promise.all([agent.once('presence', ({ isOnline }) => !isOnline), clerk.close()]);
+  await chat.send('after the update').until('accepted');
+  assert.deepEqual(updates, []);
+});
+
 test('a_file_beyond_the_quota_fails_and_does_not_delay_later_messages', options, async () => {
   const chat = await (await connect('uploader')).conversation('shop');
   await chat.send('first', withFile()).until('accepted');
