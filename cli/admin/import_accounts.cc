@@ -121,8 +121,10 @@ absl::StatusOr<ImportOutcome> create_imported_account(const ApiClient& api, cons
           ? api.call("POST", scim_users_path,
                      {{"externalId", person.external_id}, {"userName", person.username}, {"displayName", person.name}})
           : api.call("POST", "/v1/admin/users", {{"handle", person.username}, {"name", person.name}});
-  if (absl::IsAlreadyExists(created.status()) || absl::IsInvalidArgument(created.status()))
-    return failed_import(std::string(created.status().message()));
+  if (absl::IsAlreadyExists(created.status()))
+    return failed_import(
+        absl::StrCat(created.status().message(), " (if another import was running, repeat this one first)"));
+  if (absl::IsInvalidArgument(created.status())) return failed_import(std::string(created.status().message()));
   if (!created.ok()) return created.status();
   return ImportOutcome{"created", string_at(nested_object(*created, uses_scim ? scim_extension : "account"), "handle"),
                        string_at(nested_object(*created, "link"), "url")};

@@ -45,10 +45,13 @@ Task<> charge_single_sign_on(Call& call) {
 }
 
 Task<> charge_token(Call& call, const Route& route) {
-  // An identity provider sends its whole directory in one go.
-  if (route.access == Access::Scim && shard::has_scope(call.token, shard::scim_scope)) {
+  // An identity provider or an import sends a whole directory in one go.
+  const bool imports = route.operation == Operation::create_user &&
+                       (call.caller.row.security().is_admin() || shard::has_scope(call.token, shard::admin_scope));
+  if (imports || (route.access == Access::Scim && shard::has_scope(call.token, shard::scim_scope))) {
     const auto bulk = gateway::Rate::per_token_ms(call.limits().scim_token_burst, call.limits().scim_token_refill_ms);
-    return call.charge(LimitId::scim_token_burst, call.token.secret_hash(), bulk, "SCIM requests with this token");
+    return call.charge(LimitId::scim_token_burst, call.token.secret_hash(), bulk,
+                       imports ? "accounts created with this token" : "SCIM requests with this token");
   }
   // Partial text has a bucket of its own, so that it cannot use up the request that sends the finished answer.
   if (call.is_bot() && route.operation == Operation::stream_text) {

@@ -166,7 +166,9 @@ def five_thousand_people(site: Organization) -> None:
     create_token(site)
     site.as_admin("group", "set-default", site.cli("ana", "group", "create", "Everyone").stdout.strip())
     subjects = "subject,login,name\n" + "".join(f"s{i},sso{i}@example.org,Person {i}\n" for i in range(5_000))
-    for label, content, run, flags in (("SCIM", subjects, site.as_admin, SCIM), ("admin socket", staff(5_000), site.as_operator, ())):
+    others = "login,name\n" + "".join(f"other{i},Person {i}\n" for i in range(5_000))
+    for label, content, run, flags in (("SCIM", subjects, site.as_admin, SCIM), ("admin socket", staff(5_000), site.as_operator, ()),
+                                       ("administrator's login", others, site.as_admin, ())):
         FILE.write_text(content)
         start = time.monotonic()
         assert run("user", "import", FILE, *flags).stdout.count(",created,") == 5_000
