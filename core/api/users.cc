@@ -29,38 +29,36 @@ Task<> charge_lookup(Call& call, bool is_known) {
   if (is_known) rates.refund_lookup(requester);
 }
 
-void collect_users(google::protobuf::Message& root, std::vector<User*>& users, std::vector<const User*>& mentions) {
-  for (std::vector<google::protobuf::Message*> open{&root}; !open.empty();) {
-    google::protobuf::Message* message = open.back();
+// `mentions` gets the users whom events name, and `users` all others.
+void collect_users(google::protobuf::Message& root, std::vector<User*>& users, std::vector<User*>& mentions) {
+  for (std::vector<std::pair<google::protobuf::Message*, std::vector<User*>*>> open{{&root, &users}}; !open.empty();) {
+    const auto [message, list] = open.back();
     open.pop_back();
-    if (message->GetDescriptor() == User::descriptor()) users.push_back(static_cast<User*>(message));
-    if (message->GetDescriptor() == Event::descriptor()) {
-      for (const User& user : static_cast<Event*>(message)->users()) mentions.push_back(&user);
-      for (const User& user : static_cast<Event*>(message)->invited().array()) mentions.push_back(&user);
-    }
+    if (message->GetDescriptor() == User::descriptor()) list->push_back(static_cast<User*>(message));
     const auto& reflection = *message->GetReflection();
     std::vector<const google::protobuf::FieldDescriptor*> fields;
     reflection.ListFields(*message, &fields);
     for (const auto* field : fields) {
       if (field->message_type() == nullptr) continue;
-      if (!field->is_repeated()) open.push_back(reflection.MutableMessage(message, field));
+      const bool is_mention =
+          message->GetDescriptor() == Event::descriptor() &&
+          (field->number() == Event::kUsersFieldNumber || field->number() == Event::kInvitedFieldNumber);
+      std::vector<User*>* target = is_mention ? &mentions : list;
+      if (!field->is_repeated()) open.emplace_back(reflection.MutableMessage(message, field), target);
       for (int i = 0; field->is_repeated() && i < reflection.FieldSize(*message, field); ++i)
-        open.push_back(reflection.MutableRepeatedMessage(message, field, i));
+        open.emplace_back(reflection.MutableRepeatedMessage(message, field, i), target);
     }
   }
 }
 
 // An event can mention, invite or ban any ID, so a confined guest could otherwise look anybody up.
-Task<> drop_hidden_mentions(Call& call, const std::vector<const User*>& mentions, std::vector<User*>& users) {
+Task<> drop_hidden_mentions(Call& call, std::vector<User*>& mentions) {
   std::set<UserId> distinct;
   for (const User* mention : mentions) distinct.emplace(mention->id());
   std::vector<UserId> named(distinct.begin(), distinct.end());
   const std::vector<UserId> hidden =
       co_await find_outsiders(call, std::move(named), confinement::Tie::Past, call.now().mono);
-  const std::set<const User*> is_mention(mentions.begin(), mentions.end());
-  std::erase_if(users, [&](const User* user) {
-    return is_mention.contains(user) && std::ranges::binary_search(hidden, UserId(user->id()));
-  });
+  std::erase_if(mentions, [&](const User* user) { return std::ranges::binary_search(hidden, UserId(user->id())); });
 }
 
 }  // namespace
@@ -257,9 +255,10 @@ Task<AccountListing> search_accounts(Call& call, const std::string& query, const
 
 Task<> fill_handles(Call& call, google::protobuf::Message& message) {
   std::vector<User*> users;
-  std::vector<const User*> mentions;
+  std::vector<User*> mentions;
   collect_users(message, users, mentions);
-  if (call.confined_to) co_await drop_hidden_mentions(call, mentions, users);
+  if (call.confined_to) co_await drop_hidden_mentions(call, mentions);
+  users.insert(users.end(), mentions.begin(), mentions.end());
   std::vector<std::string> wanted;
   wanted.reserve(users.size());
   for (const User* user : users) wanted.push_back(account_key(call, UserId(user->id())));

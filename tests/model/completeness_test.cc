@@ -101,6 +101,8 @@ TEST(Completeness, every_account_change_is_compared_with_the_model) {
       const model::Numbers draw{kind, 0, variant % 32, 0, variant / 32};
       compared.insert(model::any_administration(shard, draw).transaction().account().what_case());
       compared.insert(model::any_grant_command(shard, draw).transaction().account().what_case());
+      const model::Numbers other{kind, variant % 8, variant / 8};
+      compared.insert(model::any_application_command(shard, other).transaction().account().what_case());
     }
   }
   const auto& kinds = *Change::descriptor()->FindOneofByName("what");
