@@ -548,6 +548,7 @@ namespace {
 
 // A confined guest sees only the presence of fellow members. Its next Watch restores what another group still allows.
 void unwatch_departed(Session& session, std::string_view serialized) {
+  if (session.watched.empty() && session.to_watch.empty()) return;
   client::Event event;
   if (!event.ParseFromString(std::string(serialized)) || !event.has_change()) return;
   const client::GroupChange& change = event.change();

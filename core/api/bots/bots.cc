@@ -63,8 +63,7 @@ Task<> create_token(Call& call, const CreateTokenRequest& request, Token& respon
   if (scopes.empty() || !std::ranges::all_of(scopes, is_scope)) {
     co_await call.invalid(
         "scopes must list one or more of messages:read, messages:write, groups, files, profiles, embed, guests, scim "
-        "and "
-        "admin");
+        "and admin");
   }
   if (scopes.contains(std::string(shard::scim_scope))) co_await require_scim_level(call);
   if (scopes.contains(std::string(shard::guests_scope))) co_await require_guest_level(call);
