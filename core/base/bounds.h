@@ -262,8 +262,8 @@
     "account routes or for single sign-on, and the admin socket do not count.")                                        \
   X(api_token_refill_ms, 50, 1, "ms per request", "Refill interval of `api_token_burst`.")                             \
   X(scim_token_burst, 5000, 1000000, "requests",                                                                       \
-    "Burst of SCIM requests per token and node. They do not count against `api_token_burst`. Excess requests get "     \
-    "429.")                                                                                                            \
+    "Burst of SCIM requests and account creations per token and node. They do not count against `api_token_burst`. "   \
+    "Excess requests get 429.")                                                                                        \
   X(scim_token_refill_ms, 10, 1, "ms per request", "Refill interval of `scim_token_burst`.")                           \
   X(http_rejection_burst, 1000, 1000, "responses",                                                                     \
     "Burst of responses to malformed or unauthenticated requests, from all addresses including loopback. Further "     \

@@ -64,6 +64,7 @@ void Gateway::check_invariants() const {
   rates_.check_invariants();
   std::size_t registered = 0;
   std::size_t behind = 0;
+  std::size_t guests = 0;
   std::size_t recounts = 0;
   std::uint64_t missed = 0;
   std::uint64_t awaited = 0;
@@ -84,6 +85,8 @@ void Gateway::check_invariants() const {
     CHASQUI_ASSERT(is_recounted || !is_due, "counts are told when due");
     registered += is_registered(session) ? 1U : 0U;
     behind += session.behind ? 1U : 0U;
+    guests += session.kind == AccountKind::Embedded ? 1U : 0U;
+    CHASQUI_ASSERT(!session.confined_to || session.kind == AccountKind::Embedded, "only a guest is confined");
     recounts += is_recounted ? 1U : 0U;
     missed += session.missed.size() + session.recounted.size();
   }
@@ -91,6 +94,9 @@ void Gateway::check_invariants() const {
   CHASQUI_ASSERT(behind == behind_.size() && recounts == recounts_.size(), "deadlines go with their session");
   CHASQUI_ASSERT(missed == missed_, "the heads kept for sessions are counted");
   CHASQUI_ASSERT(awaited == awaited_, "the conversations that await receipts are counted");
+  std::size_t reviewed = 0;
+  for (const auto& [grant, sessions] : guests_) reviewed += sessions.size();
+  CHASQUI_ASSERT(reviewed == guests, "every guest's session ends with its grant");
   std::size_t listed = 0;
   for (const auto& [shard, sessions] : by_shard_) {
     CHASQUI_ASSERT(!sessions.empty(), "a shard without sessions here is forgotten");

@@ -27,6 +27,10 @@ struct RateRefusal {
 
   [[nodiscard]] bool is_final() const { return retry_after_ms == 0; }
   [[nodiscard]] client::Code code() const { return is_final() ? client::INVALID_ARGUMENT : client::RESOURCE_EXHAUSTED; }
+  // A file that can never fit is too large, like one above blob_bytes_max.
+  [[nodiscard]] client::Code upload_code() const {
+    return is_final() ? client::OUT_OF_RANGE : client::RESOURCE_EXHAUSTED;
+  }
 };
 
 // The final refusal of a request that needs more `tokens` than `burst`; otherwise nullopt.

@@ -21,7 +21,8 @@ namespace chasqui::shard {
 [[nodiscard]] inline bool has_consistent_scim(const state::Security& security) {
   const state::Scim& scim = security.scim();
   if (security.has_scim() && scim.bot() == 0) return false;
-  return scim.is_inactive() ? security.is_suspended() : !scim.is_deleted() && !scim.owns_suspension();
+  return scim.is_inactive() ? security.is_suspended()
+                            : !scim.is_deleted() && !scim.owns_suspension() && !scim.has_waiting();
 }
 
 }  // namespace chasqui::shard

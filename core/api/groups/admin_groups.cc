@@ -48,10 +48,8 @@ Task<> check_group_owner(Call& call, ManagedGroup& group) {
   group.set_needs_owner(!owner.id || owner.row.security().is_suspended());
 }
 
-bool is_listed_group(const ListGroupsRequest& request, const ManagedGroup& group) {
-  const std::string wanted = search_key(gateway::without_blanks_around(request.q()));
-  return absl::StrContains(search_key(group.title()), wanted) &&
-         (!request.automatic() || group.is_default() || group.has_claim_value() || group.has_scim_client());
+bool title_matches(const ListGroupsRequest& request, const std::string& title) {
+  return absl::StrContains(search_key(title), search_key(gateway::without_blanks_around(request.q())));
 }
 
 Task<> refuse_non_member(Call& call, const std::string& name, const char* fix) {
@@ -85,10 +83,11 @@ Task<> list_managed_groups(Call& call, const ListGroupsRequest& request, Managed
       scan.skip_to(keys::prefix_end(prefix + id.str()));
       const ManagedGroupRow group = co_await read_managed_group(call, id);
       if (!group.exists() || (member && shard::find_member(group.row, member) == nullptr)) continue;
+      if (!title_matches(request, group.row.title())) continue;
       ManagedGroup item;
       describe_managed_group(group, rules, item);
       co_await name_scim_client(call, id, item);
-      if (!is_listed_group(request, item)) continue;
+      if (request.automatic() && !item.is_default() && !item.has_claim_value() && !item.has_scim_client()) continue;
       if (std::cmp_equal(response.items_size(), request.limit())) co_return;
       co_await check_group_owner(call, item);
       *response.add_items() = std::move(item);

@@ -27,8 +27,7 @@ Outcome GuestQuotas::charge(MonoTime now, UserId application, const peer::ApiQue
   const std::optional<gateway::RateRefusal> refusal = take(now, application, use);
   if (!refusal) return CommandTaken{};
   out.emplace_back(limit_reached(refusal->limit));
-  return gateway::Refusal{refusal->is_final() ? client::OUT_OF_RANGE : client::RESOURCE_EXHAUSTED, refusal->message,
-                          refusal->retry_after_ms, OutboxSeq()};
+  return gateway::Refusal{refusal->upload_code(), refusal->message, refusal->retry_after_ms, OutboxSeq()};
 }
 
 void GuestQuotas::check_invariants() const {

@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "core/api/ties.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
@@ -34,7 +35,7 @@ api::Task<> find_named_outsiders(api::Call& call, const gateway::Request& reques
     verdict.users.assign(1, UserId(api::decode<state::Handle>(row).user()));
   }
   if (verdict.users.size() > bounds::watched_max)
-    co_await call.invalid("a session can watch at most 64 users at a time");
+    co_await call.invalid(absl::StrCat("a session can watch at most ", bounds::watched_max, " users at a time"));
   std::vector<UserId> found = co_await api::find_outsiders(call, verdict.users, verdict.needs, request.asked_at);
   outsiders = std::move(found);
 }

@@ -59,11 +59,6 @@ log::Command store_command(const ConversationId& conversation, const std::string
   return command;
 }
 
-// A file that can never fit is too large, like one above blob_bytes_max.
-client::Code upload_code(const gateway::RateRefusal& refusal) {
-  return refusal.is_final() ? client::OUT_OF_RANGE : client::RESOURCE_EXHAUSTED;
-}
-
 }  // namespace
 
 Files::Files(const NodeConfig& config, const meta::Placement& placement, Shards& shards, PeerOutbox& peers,
@@ -167,7 +162,7 @@ void Files::ask_conversation(Now now, CallId id, UserId confined_to, Outputs& ou
     if (const auto refusal = gateway::take_tokens(now.mono, uploads_.at(call.proof.user),
                                                   LimitId::upload_user_burst_mib, rate, "MiB uploaded", tokens)) {
       out.push_back(limit_reached(refusal->limit));
-      return refuse(id, upload_code(*refusal), refusal->message, out, refusal->retry_after_ms);
+      return refuse(id, refusal->upload_code(), refusal->message, out, refusal->retry_after_ms);
     }
   }
   const ShardId shard = node_.router().of_conversation(conversation_of(call)).shard;
@@ -223,7 +218,7 @@ void Files::serve(Now now, Shard& shard, const Asker& asker, const FileAsk& ask,
     if (const auto refusal = gateway::take_tokens(later.mono, bucket, LimitId::upload_conversation_burst_mib, rate,
                                                   "MiB uploaded to this conversation", tokens)) {
       more.push_back(limit_reached(refusal->limit));
-      return node_.refuse(later, asker, upload_code(*refusal), refusal->message, more, refusal->retry_after_ms);
+      return node_.refuse(later, asker, refusal->upload_code(), refusal->message, more, refusal->retry_after_ms);
     }
     requests::grant_upload(node_, later, asker, ask, tokens, granted, more);
   };
