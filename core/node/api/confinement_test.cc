@@ -29,7 +29,7 @@ struct Confinement : ::testing::Test {
     ana = world.provision("ana");
     beto = world.provision("beto");
     const auto bot = body<api::Account>(call(world, nullptr, create_bot, "handle: 'shop'"));
-    const char* wanted = "user: 'shop' scopes: ['embed', 'groups'] confine: true";
+    const char* wanted = "user: 'shop' scopes: ['embed', 'groups', 'guests'] confine: true";
     shop = login_with(bot.id(), body<api::Token>(call(world, nullptr, create_token, wanted)).token());
     peer::MapWish wish;
     wish.mutable_add_cell()->set_number(1);
@@ -157,6 +157,22 @@ TEST_F(Confinement, no_request_is_served_between_registration_and_the_response_t
     world.run_for(Duration{delay_us * 1'000});
     EXPECT_FALSE(ask(session, send(1, chat)).has_accepted());
   }
+}
+
+TEST_F(Confinement, refuses_an_upload_for_an_outsider) {
+  EXPECT_EQ(world.call(1, guest, UploadCall{ConversationId::direct(guest.user, ana.user), 100}).code,
+            client::PERMISSION_DENIED);
+}
+
+TEST_F(Confinement, an_application_lifts_only_its_own_suspension) {
+  const std::string user = absl::StrCat("user: 'id:", guest.user.value(), "'");
+  EXPECT_EQ(call(world, &shop, suspend_guest, user).code, 0U);
+  EXPECT_EQ(call(world, &shop, restore_guest, user).code, 0U);
+  ASSERT_EQ(call(world, nullptr, suspend_user, user).code, 0U);
+  EXPECT_EQ(call(world, &shop, suspend_guest, user).code, 0U);
+  EXPECT_EQ(call(world, &shop, log_out_guest, user).code, 0U);
+  EXPECT_EQ(call(world, &shop, restore_guest, user).code, client::PERMISSION_DENIED);
+  EXPECT_EQ(call(world, &shop, delete_guest, user).code, client::PERMISSION_DENIED);
 }
 
 TEST_F(Confinement, quotas_hold_across_nodes) {
