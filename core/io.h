@@ -30,7 +30,10 @@ namespace chasqui {
 
 // ---------------------------------------------------------------------------------------------------------- inputs
 
-struct Tick {};  // next_deadline() has come (or not: a spurious one changes nothing)
+struct Tick {                    // next_deadline() has come (or not: a spurious one changes nothing)
+  std::uint8_t cpu_percent = 0;  // of one core, that this node's thread has used lately
+  bool is_saturated = false;     // the thread has hardly slept lately
+};
 
 struct SessionOpened {  // a WebSocket stands
   SessionId session;
@@ -169,6 +172,7 @@ struct PeerUnreachable {
 
 struct LogAppended {  // all appends up to `id` are synced
   AppendId id;
+  Duration sync_time = {};  // of the last write and sync; zero if it is unknown
 };
 struct ReadDone {
   ReadId read;

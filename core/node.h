@@ -97,6 +97,7 @@ class Node {
   // Likewise.
   [[nodiscard]] NodeWatch watch(Now now) const;
   [[nodiscard]] ShardStanding standing(ShardId shard) const;
+  [[nodiscard]] NodePerformance performance() const;
   [[nodiscard]] std::map<CellId, CellWork> cell_work() const;
   [[nodiscard]] VerificationStatus verification() const;
   [[nodiscard]] std::vector<ReplicaPosition> replica_positions(Now now) const;

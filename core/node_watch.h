@@ -8,6 +8,7 @@
 #include "core/base/ids.h"
 #include "core/base/latencies.h"
 #include "core/base/now.h"
+#include "core/base/performance.h"
 
 namespace chasqui {
 

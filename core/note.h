@@ -57,6 +57,8 @@ enum class NoteKind : std::uint8_t {
   RepairFinished,    // a: shared gaps. Only if there are none may the owner erase the quarantined store
   ClockUnconfirmed,  // a: seconds ahead of the expected time, b: seconds behind it
   ClockConfirmed,    // erasure has resumed
+  NodeDegraded,      // a: the NodeResource, b: its delay in ms
+  NodeRecovered,     // the node begins to take its shards back
   LimitReached,      // a: the LimitId of the limit that rejected a request
 
 };

@@ -78,6 +78,7 @@ constexpr std::uint32_t account_settings = 17;  // an account has key-value sett
 constexpr std::uint32_t new_mentions = 17;      // a queued push counts the mentions that have caused it
 constexpr std::uint32_t guests = 17;            // an application can be confined, and can manage its users
 constexpr std::uint32_t scim_lifecycle = 17;    // SCIM has groups, and tells a leaver from a successor
+constexpr std::uint32_t degraded_nodes = 17;    // nodes compare their speed, and a slow one hands its shards over
 constexpr std::uint32_t newest = 17;            // that this program applies
 
 }  // namespace chasqui::levels

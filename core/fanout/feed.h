@@ -41,6 +41,7 @@ struct FreshEvent {  // an event of the entry whose row it is: it goes along, fo
   std::string bytes;
   std::shared_ptr<const std::vector<UserId>> audience = nullptr;  // exactly those who are told; nullptr: as items say
   std::uint64_t messages = 0;                                     // of the conversation, up to it
+  WallTime applied_at = {};
 };
 
 class Feed {
@@ -134,10 +135,10 @@ class Feed {
   };
   void forget_all();
   [[nodiscard]] bool room() const { return outstanding_ < limits_.feed_outstanding_items_max; }
-  void add_item(RaftIndex index, const state::FeedItem& item, const std::string* event);
+  void add_item(RaftIndex index, const state::FeedItem& item, const FreshEvent* event);
   // An event of a group, or (nullptr) its head alone: one item for each shard that has some of these users.
   void add_group_item(RaftIndex index, const std::string& conversation, const IndexMarks& marks,
-                      std::span<const UserId> users, const std::string* event);
+                      std::span<const UserId> users, const FreshEvent* event);
   Batch& batch_for(ShardId destination);
   Batch& batch_with_room(ShardId destination);
   std::uint64_t close(ShardId destination);  // the open batch is full, or is to leave: it joins sent_

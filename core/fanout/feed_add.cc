@@ -15,6 +15,11 @@ bool is_for(const FreshEvent& event, UserId user) {
   return event.audience == nullptr || std::binary_search(event.audience->begin(), event.audience->end(), user);
 }
 
+void attach_event(const FreshEvent& event, peer::NotifyItem& item) {
+  item.set_event(event.bytes);
+  item.set_applied_ms(event.applied_at.ms);
+}
+
 }  // namespace
 
 void Feed::add(RaftIndex index, const state::Feed& row, const std::vector<FreshEvent>& events) {
@@ -35,7 +40,7 @@ void Feed::add(RaftIndex index, const state::Feed& row, const std::vector<FreshE
       for (const FreshEvent& event : events) {
         if (event.conversation != *conversation || event.audience == nullptr) continue;
         const IndexMarks marks{event.seq.value(), 0, {event.messages, 0, 0, 0}};
-        add_group_item(index, item.conversation(), marks, *event.audience, &event.bytes);
+        add_group_item(index, item.conversation(), marks, *event.audience, &event);
       }
       continue;
     }
@@ -44,12 +49,12 @@ void Feed::add(RaftIndex index, const state::Feed& row, const std::vector<FreshE
       continue;
     }
     // A row tells the last head of the entry; earlier events of the same conversation ride before it.
-    const std::string* last_event = nullptr;
+    const FreshEvent* last_event = nullptr;
     for (const FreshEvent& event : events) {
       if (item.head() == 0 || event.conversation != *conversation) continue;
       if (!is_for(event, UserId(item.user()))) continue;
       if (event.seq.value() == item.head()) {
-        last_event = &event.bytes;
+        last_event = &event;
         continue;
       }
       state::FeedItem earlier;  // without what is read by the end of the entry: of this event that is not so yet
@@ -59,13 +64,13 @@ void Feed::add(RaftIndex index, const state::Feed& row, const std::vector<FreshE
       earlier.set_messages(event.messages);
       earlier.set_opened(item.opened());
       earlier.set_trusted(item.trusted());
-      add_item(index, earlier, &event.bytes);
+      add_item(index, earlier, &event);
     }
     add_item(index, item, last_event);
   }
 }
 
-void Feed::add_item(RaftIndex index, const state::FeedItem& item, const std::string* event) {
+void Feed::add_item(RaftIndex index, const state::FeedItem& item, const FreshEvent* event) {
   const Owed owed = Owed::of(item);
   const auto conversation = ConversationId::parse(item.conversation());
   if (!conversation) return;
@@ -78,13 +83,13 @@ void Feed::add_item(RaftIndex index, const state::FeedItem& item, const std::str
   notify.set_user(item.user());
   notify.set_conversation(item.conversation());
   owed.put(notify);
-  if (event != nullptr) notify.set_event(*event);
+  if (event != nullptr) attach_event(*event, notify);
   batch.rows.push_back(index);
   ++batch.users;
 }
 
 void Feed::add_group_item(RaftIndex index, const std::string& conversation, const IndexMarks& marks,
-                          std::span<const UserId> users, const std::string* event) {
+                          std::span<const UserId> users, const FreshEvent* event) {
   if (users.empty()) return;
   rows_[index] += users.size();
   outstanding_ += users.size();
@@ -100,7 +105,7 @@ void Feed::add_group_item(RaftIndex index, const std::string& conversation, cons
       peer::NotifyItem& notify = *batch.frame.add_items();
       notify.set_conversation(conversation);
       put_index_marks(marks, notify);
-      if (event != nullptr) notify.set_event(*event);
+      if (event != nullptr) attach_event(*event, notify);
       batch.rows.push_back(index);
       do {
         notify.add_users(there[i++].value());

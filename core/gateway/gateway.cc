@@ -563,7 +563,7 @@ void unwatch_departed(Session& session, std::string_view serialized) {
 }  // namespace
 
 void Gateway::push(Now now, std::span<const UserId> users, const ConversationId& conversation, Seq seq,
-                   std::string_view event, Outputs& out) {
+                   std::string_view event, Outputs& out, WallTime applied_at) {
   absl::InlinedVector<SessionId, 8> ids;  // miss() may end one of them
   for (const UserId user : users) {
     if (event.empty()) {
@@ -572,6 +572,10 @@ void Gateway::push(Now now, std::span<const UserId> users, const ConversationId&
     }
     const std::vector<SessionId>* of_user = by_user_.find(user);
     if (of_user != nullptr) ids.insert(ids.end(), of_user->begin(), of_user->end());
+  }
+  if (applied_at.ms > 0) {
+    // The two times are from different clocks.
+    delivery_stage_.add(milliseconds(now.wall.ms - std::clamp(applied_at.ms, now.wall.ms - 60'000, now.wall.ms)));
   }
   const Author author = author_of(event);
   for (const SessionId id : ids) {

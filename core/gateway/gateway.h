@@ -98,9 +98,10 @@ class Gateway {
 
   // What a user's sessions are told unasked.
   void push(Now now, std::span<const UserId> users, const ConversationId& conversation, Seq seq, std::string_view event,
-            Outputs& out);
-  void push(Now now, UserId user, const ConversationId& conversation, Seq seq, std::string_view event, Outputs& out) {
-    push(now, std::span(&user, 1), conversation, seq, event, out);
+            Outputs& out, WallTime applied_at = {});
+  void push(Now now, UserId user, const ConversationId& conversation, Seq seq, std::string_view event, Outputs& out,
+            WallTime applied_at = {}) {
+    push(now, std::span(&user, 1), conversation, seq, event, out, applied_at);
   }
   // `whole`: nothing below that version is still to come.
   void head_moved(Now now, UserId user, const ConversationId& conversation, const Session::Missed& what, bool whole,
@@ -182,6 +183,7 @@ class Gateway {
   [[nodiscard]] std::size_t sessions() const { return sessions_.size(); }
   [[nodiscard]] std::uint64_t memory_bytes() const;
   [[nodiscard]] const Latencies& delivered() const { return delivered_; }
+  [[nodiscard]] const Latencies& delivery_stage() const { return delivery_stage_; }
   struct Sizes {
     std::uint64_t sessions = 0;
     std::uint64_t sockets_before_hello = 0;
@@ -243,6 +245,7 @@ class Gateway {
   BucketTable<Address> connections_;
   RequestRates rates_;
   Latencies delivered_;
+  Latencies delivery_stage_;  // from the `applied_at` of an event to its push
   std::uint64_t pushes_ = 0;  // events so far: each 16th is timed
   PushFrames push_frames_;
   // The most frequent frames reuse their memory. Each use overwrites all fields.

@@ -36,6 +36,7 @@
 #include "core/node/api/shard_jobs.h"
 #include "core/node/asks.h"
 #include "core/node/cluster/feature_level.h"
+#include "core/node/cluster/health_monitor.h"
 #include "core/node/cluster/holdings.h"
 #include "core/node/cluster/leader_news.h"
 #include "core/node/cluster/leadership.h"
@@ -95,6 +96,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void write_all_rows() { rows_.write_all(); }
   [[nodiscard]] ShardStanding standing(ShardId shard) const;
   [[nodiscard]] std::map<CellId, CellWork> cell_work() const;
+  [[nodiscard]] NodePerformance performance() const;
   [[nodiscard]] VerificationStatus verification() const { return verifications_.status(operator_ticket_); }
   [[nodiscard]] std::vector<ReplicaPosition> replica_positions(Now now) const { return archive_.positions(now); }
   [[nodiscard]] std::vector<NodeId> nodes_of(UserId user) const;
@@ -273,6 +275,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   Prefetcher prefetcher_{config_.limits, rows_, proposals_};
   Replay replay_;
   FeatureLevel feature_level_;
+  HealthMonitor health_{config_, proposals_};
   Leadership leadership_;
   LeaderNews news_;
   Membership membership_;

@@ -53,6 +53,7 @@ void Node::Impl::check_invariants(std::span<const ShardId> concerned) const {
   router_.check_invariants();
   replay_.check_invariants(shards_);
   leadership_.check_invariants();
+  health_.check_invariants();
   stores_.check_invariants();
   state_transfer_.check_invariants();
   archive_.check_invariants();

@@ -83,7 +83,7 @@ Node::Impl::Impl(const NodeConfig& config, const meta::SharedMap& map, Store& st
       feature_level_(config_, neighbours_, shards_, peers_, *this,
                      [this](Shard& shard, const absl::Status& why, Outputs& out) { proposals_.stop(shard, why, out); }),
       leadership_(config_, placement_, neighbours_, news_, pressure_, clock_, replay_, feature_level_, stores_,
-                  liveness_, shards_, proposals_, peers_),
+                  liveness_, health_, shards_, proposals_, peers_),
       news_(config.node, placement_, neighbours_, leadership_, router_, peers_),
       membership_(config_, placement_, stores_, neighbours_, leadership_, files_, shards_, proposals_, state_transfer_,
                   *this),
@@ -177,6 +177,8 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   if (clock_.take_resumed()) {
     for (const Shard* shard : shards_.held()) shards_.touch(shard->id);
   }
+  health_.observe_timers(now.mono, timers_.empty() ? beat_due_ : earlier(beat_due_, timers_.begin()->first));
+  if (beat_due_ == MonoTime::never() && health_.has_second_passed(now.mono)) health_.end_second(now.mono, out);
   // Whatever came in, timers that are due are served: a late Tick must not delay what another input shows to be due.
   while (!timers_.empty() && timers_.begin()->first <= now.mono) {
     Shard& shard = shards_.at(timers_.begin()->second);
@@ -252,6 +254,7 @@ MonoTime Node::Impl::next_deadline() const {
                    beat_due_,
                    moves_due_,
                    leadership_.disk_due(),
+                   health_.next_deadline(),
                    state_transfer_.next_deadline(),
                    state_check_.next_deadline(),
                    peers_.next_deadline(),
@@ -285,7 +288,8 @@ std::uint64_t Node::Impl::memory_bytes() const {
 
 // --------------------------------------------------------------------------------------------------------- inputs
 
-void Node::Impl::input(Now, Tick&, Outputs&) {
+void Node::Impl::input(Now, Tick& in, Outputs&) {
+  health_.observe(in);
   applied_then_ = 0;  // a step that is there for what is left to apply
 }
 void Node::Impl::input(Now now, SessionOpened& in, Outputs& out) {
@@ -349,6 +353,7 @@ void Node::Impl::input(Now now, SessionFrame& in, Outputs& out) {
 }
 
 void Node::Impl::input(Now now, LogAppended& in, Outputs& out) {
+  health_.observe(in);
   proposals_.appended(now, in.id, out);
 }
 void Node::Impl::input(Now now, ReadDone& in, Outputs& out) {

@@ -205,6 +205,7 @@ void Node::Impl::input(Now now, PeerUnreachable& in, Outputs& out) {
 void Node::Impl::beat(Now now, Outputs& out) {
   beat_due_ = now.mono + Liveness::clock_interval;
   ++beats_;
+  health_.end_second(now.mono, out);
   leadership_.judge_disk(now, out);
   leadership_.tell_clock(now);
   leadership_.knock(now);

@@ -50,6 +50,13 @@ struct InFlight {
   std::uint64_t bytes = 0;
   MonoTime until;              // after this, the proposers get an "outcome unknown" error
   bool needs_dry_run = false;  // one of its commands does (core/shard/read_set.h)
+
+  // For the time by stage.
+  std::uint32_t messages = 0;
+  AppendId append;
+  MonoTime proposed_at;
+  MonoTime synced_at = MonoTime::never();
+  MonoTime committed_at = MonoTime::never();
 };
 // Sends of one user into one conversation, from the first about which other shards must be asked.
 struct Gated {

@@ -205,8 +205,8 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
     if (auto* event = std::get_if<shard::EventStored>(&consequence)) {
       expiry_.stored(shard, event->expires_ms);
       ++shard.events_as_leader;
-      events.push_back(
-          {event->conversation, event->seq, std::move(event->event), std::move(event->audience), event->messages});
+      events.push_back({event->conversation, event->seq, std::move(event->event), std::move(event->audience),
+                        event->messages, now.wall});
     } else if (auto* erasure = std::get_if<shard::ErasureScheduled>(&consequence)) {
       expiry_.stored(shard, erasure->expires_ms);
     } else if (auto* owed = std::get_if<shard::FeedOwed>(&consequence)) {

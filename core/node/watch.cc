@@ -17,6 +17,9 @@ std::map<CellId, CellWork> Node::cell_work() const {
   return impl_->cell_work();
 }
 
+NodePerformance Node::performance() const {
+  return impl_->performance();
+}
 VerificationStatus Node::verification() const {
   return impl_->verification();
 }
@@ -74,6 +77,14 @@ NodeWatch Node::Impl::watch(Now now) const {
   watch.permit = {clock_.erasure_time(now), clock_.is_confirmed(),
                   is_current && !watch.is_store_damaged && !watch.is_rebuilding};
   return watch;
+}
+
+NodePerformance Node::Impl::performance() const {
+  NodePerformance performance;
+  performance.stages = proposals_.stages();
+  performance.stages.of(MessageStage::Delivery) = gateway_.delivery_stage();
+  health_.report(performance);
+  return performance;
 }
 
 ShardStanding Node::Impl::standing(ShardId id) const {

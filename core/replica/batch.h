@@ -36,7 +36,8 @@ class Batch {
     }
     bytes_ += bytes.size();
     const MonoTime wait_end = now.mono + milliseconds(static_cast<std::int64_t>(limits_.command_wait_ms_max));
-    waiting_.push_back({std::move(bytes), std::move(origin), earlier(deadline, wait_end)});
+    waiting_.push_back({std::move(bytes), std::move(origin), earlier(deadline, wait_end),
+                        command.has_send() ? now.mono : MonoTime::never()});
     return true;
   }
 
@@ -52,6 +53,12 @@ class Batch {
 
   // One log.Entry with as many commands as fit, serialized; their origins in the same order. Not if empty().
   std::string take_entry(std::int64_t log_time_ms, std::vector<Origin>& origins, bool corrects_time = false) {
+    return take_entry(log_time_ms, origins, corrects_time, [](MonoTime) {});
+  }
+  // Also calls `on_message` for each message in the entry, with the time at which it was added.
+  template <class OnMessage>
+  std::string take_entry(std::int64_t log_time_ms, std::vector<Origin>& origins, bool corrects_time,
+                         OnMessage on_message) {
     CHASQUI_ASSERT(!waiting_.empty(), "an entry has at least one command");
     log::Entry head;
     head.set_log_time_ms(log_time_ms);
@@ -63,6 +70,7 @@ class Batch {
       Waiting& next = waiting_.front();
       if (!origins.empty() && entry.size() + next.bytes.size() + 8 > limits_.raft_entry_bytes_max) break;
       append_field(entry, next.bytes);
+      if (next.message_added_at != MonoTime::never()) on_message(next.message_added_at);
       bytes_ -= next.bytes.size();
       origins.push_back(std::move(next.origin));
       waiting_.pop_front();
@@ -93,7 +101,8 @@ class Batch {
   struct Waiting {
     std::string bytes;
     Origin origin;
-    MonoTime until;  // dropped if it is not proposed by then
+    MonoTime until;             // dropped if it is not proposed by then
+    MonoTime message_added_at;  // never(): the command is not a message
   };
 
   // As protobuf would write `repeated Command commands = 2`, without encoding the command twice.

@@ -1,5 +1,8 @@
-// Measures how much of its time a reactor thread sleeps.
+// Measures how much of its time a reactor thread sleeps, and how much it runs.
 #pragma once
+
+#include <algorithm>
+#include <ctime>
 
 #include "core/base/now.h"
 
@@ -26,7 +29,23 @@ class LoadMeter {
   // The thread slept for less than a tenth of the last window.
   [[nodiscard]] bool is_saturated() const { return is_saturated_; }
 
+  // Returns the share of one core that the calling thread has used lately.
+  [[nodiscard]] std::uint8_t cpu_percent(MonoTime now) {
+    timespec used{};
+    if (now - cpu_read_at_ < milliseconds(500) || clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used) != 0)
+      return cpu_percent_;
+    const std::int64_t used_ns = seconds(used.tv_sec).ns + used.tv_nsec;
+    cpu_percent_ = static_cast<std::uint8_t>(
+        std::min<std::int64_t>(100, 100 * (used_ns - cpu_used_ns_) / (now - cpu_read_at_).ns));
+    cpu_used_ns_ = used_ns;
+    cpu_read_at_ = now;
+    return cpu_percent_;
+  }
+
  private:
+  MonoTime cpu_read_at_;
+  std::int64_t cpu_used_ns_ = 0;
+  std::uint8_t cpu_percent_ = 0;
   MonoTime window_begin_;
   std::int64_t slept_ns_ = 0;
   bool is_saturated_ = false;

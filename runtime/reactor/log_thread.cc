@@ -83,8 +83,10 @@ bool LogThread::write(std::vector<LogAppend> group) {
   for (const LogAppend& append : group) {
     bytes += bytes_of(append);
   }
-  busy_since_.store(Clock::now().time_since_epoch().count(), std::memory_order_relaxed);
+  const Clock::time_point begin = Clock::now();
+  busy_since_.store(begin.time_since_epoch().count(), std::memory_order_relaxed);
   const absl::Status status = sink_.write(group);
+  last_write_ns_.store(std::chrono::nanoseconds(Clock::now() - begin).count(), std::memory_order_relaxed);
   busy_since_.store(-1, std::memory_order_relaxed);
   if (!status.ok()) {
     failed_(status);

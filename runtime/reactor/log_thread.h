@@ -56,6 +56,7 @@ class LogThread {
   [[nodiscard]] std::uint64_t bytes_in_flight() const { return bytes_in_flight_.load(std::memory_order_relaxed); }
   // Since when the group under way has been; max(): there is none.
   [[nodiscard]] std::chrono::steady_clock::time_point busy_since() const;
+  [[nodiscard]] std::int64_t last_write_ns() const { return last_write_ns_.load(std::memory_order_relaxed); }
   // Writes what waits, then ends.
   void stop();
 
@@ -70,6 +71,7 @@ class LogThread {
   std::function<void(const absl::Status&)> failed_;
   std::atomic<std::uint64_t> bytes_in_flight_{0};
   std::atomic<std::int64_t> busy_since_{-1};
+  std::atomic<std::int64_t> last_write_ns_{0};
   std::mutex mutex_;
   std::condition_variable wake_;
   std::vector<LogAppend> waiting_;

@@ -206,7 +206,7 @@ void Reactor::on_synced(AppendId id) {
   if (!synced_posted_.exchange(true)) {
     asio::post(io_, [this] {
       synced_posted_ = false;  // before the number is read: a later sync posts anew
-      inputs_.emplace_back(LogAppended{AppendId(synced_)});
+      inputs_.emplace_back(LogAppended{AppendId(synced_), {log_thread_.last_write_ns()}});
     });
   }
 }
@@ -219,7 +219,7 @@ void Reactor::turn() {
     exchange_->take(seat_.place, inputs_);
   }
   if (node_.next_deadline() <= time.mono) {
-    inputs_.emplace_back(Tick{});
+    inputs_.emplace_back(Tick{load_.cpu_percent(time.mono), load_.is_saturated()});
   }
   constexpr std::size_t steps_per_clock = 32;  // a step may take a millisecond
   for (std::size_t i = 0; i < inputs_.size(); i++) {

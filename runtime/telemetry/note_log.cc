@@ -1,5 +1,6 @@
 #include "runtime/telemetry/note_log.h"
 
+#include "core/base/performance.h"
 #include "core/describe.h"
 #include "net/http/problem.h"
 #include "runtime/base/logging.h"
@@ -43,6 +44,8 @@ Level level_of(NoteKind kind) {
     case NoteKind::SnapshotTaken:
     case NoteKind::ReplicaMade:
     case NoteKind::ReplicaErased:
+    case NoteKind::NodeDegraded:  // WarningLog explains it.
+    case NoteKind::NodeRecovered:
     case NoteKind::ClockConfirmed:
     case NoteKind::Draining: return Level::Info;
     case NoteKind::SnapshotLost:
@@ -115,6 +118,10 @@ void write_line(const Note& note, Level level) {
       return logging::log(level, sentence, {{"code", code_name(static_cast<std::uint32_t>(note.a))}});
     case NoteKind::PeerFrameDropped: return logging::log(level, sentence, {{"node", note.a}, {"reason", note.b}});
     case NoteKind::PressureChanged: return logging::log(level, sentence, {{"disk", note.a}, {"store_behind", note.b}});
+    case NoteKind::NodeDegraded:
+      return logging::log(level, sentence,
+                          {{"resource", std::string_view(node_resource_names[note.a])}, {"delay_ms", note.b}});
+    case NoteKind::NodeRecovered: return logging::log(level, sentence);
     case NoteKind::DiskSlow: return logging::log(level, sentence, {{"waits_ms", note.a}, {"shards_led", note.b}});
     case NoteKind::AppendsWaiting: return logging::log(level, sentence, {{"bytes", note.a}});
     case NoteKind::Draining: return logging::log(level, sentence, {{"sessions", note.a}});

@@ -41,13 +41,14 @@ void Sessions::tell_push(Now now, Shard& shard, const peer::NotifyItem& item, Ou
   if (!conversation) return;
   for (const NodeId node : shard.leading->registry.nodes_of(user)) {
     if (node == config_.node) {
-      gateway_.push(now, user, *conversation, Seq(item.head()), item.event(), out);
+      gateway_.push(now, user, *conversation, Seq(item.head()), item.event(), out, {item.applied_ms()});
       continue;
     }
     peer::NotifyItem& push = *new_tell(shard, node, user).mutable_push();
     push.set_conversation(item.conversation());
     push.set_head(item.head());
     push.set_event(item.event());
+    push.set_applied_ms(item.applied_ms());
   }
 }
 
@@ -61,13 +62,14 @@ void Sessions::tell_group_push(Now now, Shard& shard, const peer::NotifyItem& it
   }
   for (const auto& [node, users] : at) {
     if (node == config_.node) {
-      gateway_.push(now, users, *conversation, Seq(item.head()), item.event(), out);
+      gateway_.push(now, users, *conversation, Seq(item.head()), item.event(), out, {item.applied_ms()});
       continue;
     }
     peer::NotifyItem& push = *new_tell(shard, node, UserId()).mutable_push();
     push.set_conversation(item.conversation());
     push.set_head(item.head());
     push.set_event(item.event());
+    push.set_applied_ms(item.applied_ms());
     for (const UserId user : users) push.add_users(user.value());
   }
 }

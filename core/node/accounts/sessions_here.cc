@@ -234,12 +234,14 @@ void Sessions::take(Now now, ShardId shard, const peer::Tell& tell, Outputs& out
   if ((tell.has_push() || tell.has_head()) && !conversation) return;
   if (tell.has_push() && !tell.push().users().empty()) {
     const std::vector<UserId> users = users_of(shard, tell.push().users());
-    return gateway_.push(now, users, *conversation, Seq(tell.push().head()), tell.push().event(), out);
+    return gateway_.push(now, users, *conversation, Seq(tell.push().head()), tell.push().event(), out,
+                         {tell.push().applied_ms()});
   }
   const UserId user(tell.user());
   if (router_.of_user(user).shard != shard) return;
   if (tell.has_push()) {
-    gateway_.push(now, user, *conversation, Seq(tell.push().head()), tell.push().event(), out);
+    gateway_.push(now, user, *conversation, Seq(tell.push().head()), tell.push().event(), out,
+                  {tell.push().applied_ms()});
   } else if (tell.has_head()) {
     const peer::HeadMoved& head = tell.head();
     gateway_.head_moved(now, user, *conversation,

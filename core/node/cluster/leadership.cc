@@ -1,6 +1,7 @@
 #include "core/node/cluster/leadership.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstdlib>
 #include <vector>
 
@@ -8,6 +9,7 @@
 #include "core/base/points.h"
 #include "core/node.h"
 #include "core/node/cluster/feature_level.h"
+#include "core/node/cluster/health_monitor.h"
 #include "core/node/cluster/leader_news.h"
 #include "core/node/cluster/liveness.h"
 #include "core/node/cluster/neighbours.h"
@@ -90,6 +92,7 @@ bool Leadership::reaches_majority() const {
 
 void Leadership::unreachable(Now now, NodeId node) {
   reachable_.erase(node);
+  health_.forget(node);
   clock_ahead_ms_.erase(node);
   if (!CHASQUI_CANARY("lost_peer_still_reaches")) reaches_.erase(node);
   missed_by_.erase(node);
@@ -102,6 +105,7 @@ void Leadership::told(Now now, NodeId from, const peer::Clock& clock, Outputs& o
   const bool was_unfit = unfit_.erase(from) != 0;
   if (clock.unfit()) unfit_.insert(from);
   reaches_[from] = {clock.reaches(), clock.cut_off()};
+  health_.clock_received(now.mono, from, clock);
   judge_clock();
   if (draining_ && was_unfit && !clock.unfit()) balance(now, out);  // the next beat may be too late
 }
@@ -115,6 +119,7 @@ void Leadership::tell_clock(Now now, NodeId only) {
     peer::Clock& clock = *peers_.to(node).others.emplace_back().mutable_clock();
     clock.set_wall_ms(now.wall.ms);
     clock.set_unfit(is_unfit_now);
+    health_.add_to_clock(now.mono, node, clock);
     liveness_.add_resignations(now, clock);
     if (!neighbours_.are_few()) clock.set_reaches(static_cast<std::uint32_t>(reached()));
     if (stores_.newest_version() > 0) clock.set_map_version(stores_.newest_version());
@@ -224,13 +229,27 @@ void Leadership::leads(Now now, Shard& shard) {
   shard.leading->transfer_due = now.mono + shard.balance_wait;
 }
 
+bool Leadership::can_take_over(Now now, const Shard& shard, NodeId node) const {
+  return has_reached(now, node, reachable_before_transfer) && !unfit_.contains(node) &&
+         shard.replica.is_voter(stores_.replica_of(shard.id, node)) && reaches_more(node) >= 0;
+}
+
+// Returns the most willing replica, if it is more willing than this one. The shards are spread among equal ones.
+NodeId Leadership::faster_leader(Now now, const Shard& shard, std::vector<NodeId> replicas) const {
+  NodeId best = config_.node;
+  if (health_.willingness(best, shard.id) == Willingness::Willing) return NodeId();
+  std::ranges::sort(replicas);
+  if (std::popcount(shard.id.value() * 2'654'435'761U) % 2 == 0) std::ranges::reverse(replicas);
+  for (const NodeId node : replicas) {
+    if (can_take_over(now, shard, node) && shard.replica.answers(stores_.replica_of(shard.id, node)) &&
+        health_.willingness(node, shard.id) > health_.willingness(best, shard.id))
+      best = node;
+  }
+  return best == config_.node ? NodeId() : best;
+}
+
 // Who should lead this shard instead of us, if anybody can be given it now.
 NodeId Leadership::better_leader(Now now, const Shard& shard) const {
-  const auto stands = [&](NodeId node) {
-    return has_reached(now, node, reachable_before_transfer) && !unfit_.contains(node);
-  };
-  // Not one that is taken in anew, and still lacks what the others have.
-  const auto votes = [&](NodeId node) { return shard.replica.is_voter(stores_.replica_of(shard.id, node)); };
   if (is_unfit()) return heir(shard, placement_.nodes_of(shard.id));
   if (shard.leading->transfer_due > now.mono) return NodeId();
   const std::vector<NodeId> replicas = placement_.replicas_of(shard.id);
@@ -238,13 +257,14 @@ NodeId Leadership::better_leader(Now now, const Shard& shard) const {
   if (std::ranges::count(replicas, config_.node) == 0) return heir(shard, replicas);
   NodeId best;
   const NodeId home = shard.home_leader;
-  if (home != config_.node && stands(home) && votes(home) && reaches_more(home) >= 0) return home;
+  if (can_take_over(now, shard, home) && health_.willingness(home, shard.id) == Willingness::Willing) return home;
+  if (const NodeId faster = faster_leader(now, shard, replicas)) return faster;
   // Whom we do not reach may be at the far side of a cut that another replica sees both sides of: people there are
   // served by that one. If a node has just died, the others are about to say so too.
   const bool may_be_cut = reached() < config_.members.size() && peer_lost_at_ + cut_before_transfer <= now.mono;
   if (!may_be_cut && !neighbours_.are_few()) return NodeId();
   for (const NodeId node : replicas) {
-    if (node == config_.node || !stands(node) || !votes(node) || reaches_more(node) < 0) continue;
+    if (!can_take_over(now, shard, node)) continue;
     if (reaches_more(node) == 0 && !CHASQUI_CANARY("lead_wanders")) continue;
     if (!best || reaches_more(node) > reaches_more(best)) best = node;
   }
@@ -252,14 +272,19 @@ NodeId Leadership::better_leader(Now now, const Shard& shard) const {
   return best;
 }
 
-// The first that has everything, else the first that may have it soon.
+// Among the most willing nodes, returns the first that has the whole log, or else the first that may have it soon.
 NodeId Leadership::heir(const Shard& shard, const std::vector<NodeId>& among) const {
   NodeId best;
+  std::pair<Willingness, bool> best_rank;
   for (const NodeId node : among) {
     if (node == config_.node || !reachable_.contains(node) || unfit_.contains(node)) continue;
     const ReplicaId replica = stores_.replica_of(shard.id, node);
-    if (shard.replica.can_transfer(replica)) return node;
-    if (!best && shard.replica.is_voter(replica) && shard.replica.answers(replica)) best = node;
+    const bool has_log = shard.replica.can_transfer(replica);
+    if (!has_log && !(shard.replica.is_voter(replica) && shard.replica.answers(replica))) continue;
+    const std::pair rank(health_.willingness(node, shard.id), has_log);
+    if (best && rank <= best_rank) continue;
+    best = node;
+    best_rank = rank;
   }
   return best;
 }
@@ -281,7 +306,7 @@ void Leadership::balance(Now now, Outputs& out) {
     if (!to) continue;
     ++begun;
     shard->leading->handing_to = to;
-    shard->leading->handing_until = now.mono + (draining_ ? handing_most_at_end : handing_most);
+    shard->leading->handing_until = now.mono + (draining_ || health_.is_slow() ? handing_most_at_end : handing_most);
     shard->leading->transfer_due = now.mono + transfer_retry;
     hand_over(now, *shard, out);
     shards_.touch(shard->id);
@@ -322,10 +347,12 @@ void Leadership::hand_over(Now now, Shard& shard, Outputs& out) {
     if (const NodeId other = better_leader(now, shard)) leading.handing_to = other;
   }
   const ReplicaId to = stores_.replica_of(shard.id, leading.handing_to);
-  if (!shard.replica.can_transfer(to) || (!leading.in_flight.empty() && now.mono >= disk_slow_until_)) return;
+  const bool cannot_wait =
+      now.mono < disk_slow_until_ || (health_.is_slow() && leading.handing_until - now.mono <= handing_most);
+  if (!shard.replica.can_transfer(to) || (!leading.in_flight.empty() && !cannot_wait)) return;
   CHASQUI_MARK("leadership_handed_over");
   replica::Outputs outputs;
-  if (shard.replica.transfer(now, to, outputs).ok() && !is_unfit()) shard.given_at = now.mono;
+  if (shard.replica.transfer(now, to, outputs).ok() && !is_unfit() && !health_.is_slow()) shard.given_at = now.mono;
   proposals_.take(shard, outputs, out);
   leading.handing_to = NodeId();
 }

@@ -1,6 +1,7 @@
 // Which of its shards a node should rather not lead, and how it hands them over: to the home leader when it stands, to
 // who reaches more nodes amid a cut (docs/decisions/0009), and to anybody who is fit when it is not: since it stops,
 // its clock is wrong, or its disk is full or slow. Neighbours tell each other each second how they are.
+// A node that is only much slower than its peers (degradation.h) gives way too, but still leads if nobody else can.
 #pragma once
 
 #include <cstddef>
@@ -18,6 +19,7 @@ namespace chasqui {
 
 struct NodeConfig;
 class FeatureLevel;
+class HealthMonitor;
 class LeaderNews;
 class Liveness;
 class Neighbours;
@@ -31,7 +33,8 @@ class Leadership {
  public:
   Leadership(const NodeConfig& config, const meta::Placement& placement, Neighbours& neighbours, const LeaderNews& news,
              const Pressure& pressure, const ClockGuard& clock, const Replay& replay, const FeatureLevel& feature_level,
-             const NodeStores& stores, Liveness& liveness, Shards& shards, Proposals& proposals, PeerOutbox& peers)
+             const NodeStores& stores, Liveness& liveness, HealthMonitor& health, Shards& shards, Proposals& proposals,
+             PeerOutbox& peers)
       : config_(config),
         placement_(placement),
         neighbours_(neighbours),
@@ -42,6 +45,7 @@ class Leadership {
         feature_level_(feature_level),
         stores_(stores),
         liveness_(liveness),
+        health_(health),
         shards_(shards),
         proposals_(proposals),
         peers_(peers) {}
@@ -97,6 +101,8 @@ class Leadership {
   void pass_on_elections(Now now, Outputs& out);
   [[nodiscard]] MonoTime append_overdue() const;  // when the oldest one has waited for too long
   [[nodiscard]] NodeId heir(const Shard& shard, const std::vector<NodeId>& among) const;
+  [[nodiscard]] bool can_take_over(Now now, const Shard& shard, NodeId node) const;
+  [[nodiscard]] NodeId faster_leader(Now now, const Shard& shard, std::vector<NodeId> replicas) const;
   [[nodiscard]] NodeId better_leader(Now now, const Shard& shard) const;
 
   const NodeConfig& config_;
@@ -109,6 +115,7 @@ class Leadership {
   const FeatureLevel& feature_level_;
   const NodeStores& stores_;
   Liveness& liveness_;
+  HealthMonitor& health_;
   Shards& shards_;
   Proposals& proposals_;
   PeerOutbox& peers_;

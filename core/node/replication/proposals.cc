@@ -126,7 +126,10 @@ void Proposals::propose_entry(Shard& shard, Now now, Outputs& out) {
                              shard.machine.level() >= levels::time_corrections && clock_.may_correct_log_time();
   if (corrects_time) time = {now.wall.ms};
   InFlight entry;
-  std::string payload = leading.batch.take_entry(time.ms, entry.proposers, corrects_time);
+  std::string payload = leading.batch.take_entry(time.ms, entry.proposers, corrects_time, [&](MonoTime added_at) {
+    ++entry.messages;
+    stages_.of(MessageStage::Queue).add(now.mono - added_at);
+  });
   entry.bytes = payload.size();
   entry.needs_dry_run = leading.dry_run_commands > 0;
   leading.dry_run_commands -= std::min(leading.dry_run_commands, entry.proposers.size());
@@ -143,6 +146,8 @@ void Proposals::propose_entry(Shard& shard, Now now, Outputs& out) {
                  "entries follow each other");
   leading.proposed_time = time;
   leading.proposed_at = now.mono;
+  entry.proposed_at = now.mono;
+  entry.append = AppendId(last_append_.value() + outputs.appends.size());
   bytes_in_flight_ += entry.bytes;
   leading.in_flight.push_back(std::move(entry));
   take(shard, outputs, out);
@@ -177,6 +182,11 @@ void Proposals::take(Shard& shard, replica::Outputs& outputs, Outputs& out) {
     appends_.push_back({append.id, shard.id, now_});
     out.push_back(std::move(append));
   }
+  if (shard.led() && !outputs.committed.empty()) {
+    for (InFlight& entry : shard.leading->in_flight) {
+      if (entry.index <= outputs.committed.back().index) entry.committed_at = earlier(entry.committed_at, now_);
+    }
+  }
   if (const auto held = held_.find(shard.id); held != held_.end()) {
     std::ranges::move(outputs.committed, std::back_inserter(held->second));
     if (outputs.install) CHASQUI_MARK("snapshot_arrives_amid_prefetch");
@@ -208,17 +218,45 @@ void Proposals::take(Shard& shard, replica::Outputs& outputs, Outputs& out) {
 void Proposals::appended(Now now, AppendId id, Outputs& out) {
   absl::btree_set<ShardId> synced;
   while (!appends_.empty() && appends_.front().id <= id) {
-    ++shards_.at(appends_.front().shard).appends_synced;
-    synced.insert(appends_.front().shard);
+    if (!appends_.front().is_probe) {
+      ++shards_.at(appends_.front().shard).appends_synced;
+      synced.insert(appends_.front().shard);
+    }
     appends_.pop_front();
   }
   for (const ShardId of : synced) {
     Shard& shard = shards_.at(of);
+    if (shard.led()) {
+      for (InFlight& entry : shard.leading->in_flight) {
+        if (entry.append <= id) entry.synced_at = earlier(entry.synced_at, now.mono);
+      }
+    }
     replica::Outputs outputs;
     shard.replica.appended(now, shard.appends_synced, outputs);
     take(shard, outputs, out);
     shards_.touch(of);
   }
+}
+
+void Proposals::probe_disk(Outputs& out) {
+  // An append that changes nothing would still create the log of a replica that has none.
+  const auto shard =
+      std::ranges::find_if(shards_.held(), [](const Shard* one) { return bool{one->replica.last_index()}; });
+  if (!appends_.empty() || shard == shards_.held().end()) return;
+  LogAppend append;
+  append.id = last_append_ = last_append_.next();
+  append.shard = (*shard)->id;
+  appends_.push_back({append.id, append.shard, now_, true});
+  out.push_back(std::move(append));
+}
+
+void Proposals::record_stages(const InFlight& entry) {
+  if (entry.messages == 0) return;
+  CHASQUI_ASSERT(entry.committed_at <= now_, "an entry is committed before it is applied");
+  const MonoTime synced_at = earlier(entry.synced_at, entry.committed_at);
+  stages_.of(MessageStage::DiskSync).add(synced_at - entry.proposed_at, entry.messages);
+  stages_.of(MessageStage::Replication).add(entry.committed_at - synced_at, entry.messages);
+  stages_.of(MessageStage::Apply).add(now_ - entry.committed_at, entry.messages);
 }
 
 void Proposals::stop(Shard& shard, const absl::Status& why, Outputs& out) {
@@ -269,6 +307,7 @@ std::vector<Proposer> Proposals::proposers_of(Shard& shard, const replica::Commi
     bytes_in_flight_ -= front.bytes;
     if (front.index == entry.index && front.term == entry.term) {
       proposers = std::move(front.proposers);
+      record_stages(front);
     } else {  // another leader's entry took its place
       for (const Proposer& proposer : front.proposers) tell(proposer, moved_from(router_, shard.id, true), now, out);
     }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/base/performance.h"
 #include "core/io.h"
 #include "core/node/outcome.h"
 #include "core/replica/replica.h"
@@ -24,6 +25,7 @@ class Router;
 
 namespace chasqui {
 
+struct InFlight;
 struct Leading;
 struct Limits;
 struct Shard;
@@ -69,6 +71,8 @@ class Proposals {
   // At each replica.
   void take(Shard& shard, replica::Outputs& outputs, Outputs& out);  // what its log wants done
   void appended(Now now, AppendId id, Outputs& out);
+  // Has the log synced without changing it, unless a sync is already pending.
+  void probe_disk(Outputs& out);
   void stop(Shard& shard, const absl::Status& why, Outputs& out);
   void forget_committed(ShardId shard);
 
@@ -89,6 +93,7 @@ class Proposals {
   [[nodiscard]] AppendId last_append() const { return last_append_; }
   [[nodiscard]] bool is_synced(AppendId id) const { return appends_.empty() || appends_.front().id > id; }
   [[nodiscard]] std::uint64_t bytes_in_flight() const { return bytes_in_flight_; }
+  [[nodiscard]] const StageTimes& stages() const { return stages_; }  // all but the delivery
   void check_invariants() const;
   void check_invariants(const Shard& shard) const;  // one that is led here
 
@@ -100,7 +105,9 @@ class Proposals {
     AppendId id;
     ShardId shard;
     MonoTime at;  // when it was handed out
+    bool is_probe = false;
   };
+  void record_stages(const InFlight& entry);
   // Moves from `proposer` only on success.
   std::optional<Outcome> admit(Shard& shard, const log::Command& command, Proposer& proposer, Now now,
                                MonoTime deadline, MonoTime due);
@@ -118,6 +125,7 @@ class Proposals {
   MonoTime now_;
   std::vector<LimitId> limits_reached_;  // in this step
 
+  StageTimes stages_;
   AppendId last_append_;
   std::deque<Unsynced> appends_;                                  // in order
   std::deque<std::pair<ShardId, replica::Committed>> committed_;  // likewise

@@ -1,0 +1,202 @@
+#include "core/node/cluster/health_monitor.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "core/base/check.h"
+#include "core/base/levels.h"
+#include "core/node.h"
+#include "core/node/replication/proposals.h"
+
+namespace chasqui {
+namespace {
+
+// A node compares its sixth slowest second with the third slowest of its peers. If all slow down together, it therefore
+// hears of that before it could blame itself.
+constexpr std::size_t sustained_seconds = 6;
+constexpr std::size_t reported_seconds = 3;
+
+constexpr Duration noticeable_delay = milliseconds(50);
+constexpr Duration noticeable_round_trip = milliseconds(100);
+// A lagging event loop inflates the other measurements by up to this multiple of its lag.
+constexpr std::int64_t lag_allowance = 3;
+constexpr Duration health_valid_for = seconds(5);
+
+std::uint32_t to_health_us(Duration delay) {
+  return static_cast<std::uint32_t>(delay.ns / 1'000);
+}
+
+// Ignores the unknown values, which are zero.
+std::int64_t median_of_known(std::vector<std::int64_t> values, bool rounds_up) {
+  std::erase(values, 0);
+  std::ranges::sort(values);
+  return values.empty() ? 0 : values[(values.size() - (rounds_up ? 0 : 1)) / 2];
+}
+
+}  // namespace
+
+void HealthMonitor::observe_timers(MonoTime now, MonoTime timer) {
+  const MonoTime previous = std::exchange(last_step_, now).value_or(now);
+  const MonoTime due = earlier(timer, lag_probe_);
+  if (due > now || previous == now) return;
+  const Duration lag = now - std::max(due, previous);
+  lags_.add(lag);
+  // Periodic timers can fall into step with a CPU quota's period. After a late one, probes follow at odd intervals.
+  if (lag.ns > noticeable_delay.ns / 2 && !peers_.empty()) lag_probes_left_ = 30;
+  if (lag_probes_left_ == 0) {
+    lag_probe_ = MonoTime::never();
+    return;
+  }
+  --lag_probes_left_;
+  lag_probe_ = now + milliseconds(30 + (now.ms() + lag_probes_left_) * 53 % 131);
+}
+
+void HealthMonitor::observe(const LogAppended& appended) {
+  has_synced_ = true;
+  if (appended.sync_time.ns > 0) syncs_.add(appended.sync_time);
+}
+
+// A busy thread gets the CPU and uses it. A starved one lags although it runs little, or much less than its peers.
+bool HealthMonitor::was_second_busy() const {
+  if (load_.cpu_percent < 20 || (!load_.is_saturated && lags_.last_second() < milliseconds(10))) return false;
+  std::vector<std::int64_t> percents;
+  for (const auto& [node, peer] : peers_) percents.push_back(peer.is_comparable ? peer.health.cpu_percent() : 0);
+  return 2 * std::int64_t{load_.cpu_percent} >= median_of_known(std::move(percents), false);
+}
+
+// This is the upper median, so that fewer than half of the nodes can be much slower than it.
+Duration HealthMonitor::peers_median(std::uint32_t (peer::Health::*field_us)() const) const {
+  std::vector<std::int64_t> values;
+  values.reserve(peers_.size());
+  for (const auto& [node, peer] : peers_) values.push_back(peer.is_comparable ? (peer.health.*field_us)() : 0);
+  return DelayWindow::from_us(median_of_known(std::move(values), true));
+}
+
+Duration HealthMonitor::network_delay(std::size_t count) const {
+  std::vector<std::int64_t> values;
+  values.reserve(peers_.size());
+  for (const auto& [node, peer] : peers_)
+    values.push_back(peer.is_comparable ? peer.round_trips.reached_in(count).ns : 0);
+  return {median_of_known(std::move(values), false)};
+}
+
+PerResource<DelayComparison> HealthMonitor::compare() const {
+  Duration last_round_trip;
+  for (const auto& [node, peer] : peers_) {
+    if (peer.is_comparable) last_round_trip = std::max(last_round_trip, peer.round_trips.last_second());
+  }
+  const Duration lag = lags_.reached_in(reported_seconds);
+  PerResource<DelayComparison> delays;
+  delays.of(NodeResource::Cpu) = {lags_.reached_in(sustained_seconds), lags_.last_second(),
+                                  peers_median(&peer::Health::lag_us), noticeable_delay};
+  delays.of(NodeResource::Disk) = {syncs_.reached_in(sustained_seconds),
+                                   syncs_.last_second(),
+                                   peers_median(&peer::Health::sync_us),
+                                   {noticeable_delay.ns + lag_allowance * lag.ns}};
+  delays.of(NodeResource::Network) = {network_delay(sustained_seconds),
+                                      last_round_trip,
+                                      peers_median(&peer::Health::round_trip_us),
+                                      {noticeable_round_trip.ns + lag_allowance * lag.ns}};
+  // Frames wait in front of a thread that never catches up, so its round trips say nothing about the network.
+  if (saturated_seconds_.count() >= reported_seconds) {
+    DelayComparison backlog = std::exchange(delays.of(NodeResource::Network), {});
+    backlog.margin = noticeable_round_trip;
+    if (backlog.sustained.ns > lag_allowance * lag.ns) delays.of(NodeResource::Cpu) = backlog;
+  }
+  return delays;
+}
+
+void HealthMonitor::end_second(MonoTime now, Outputs& out) {
+  // A sync that takes several seconds counts in each of them.
+  if (const auto oldest = proposals_.oldest_append(); oldest && *oldest < second_began_ && !has_synced_)
+    syncs_.add(now - *oldest);
+  has_synced_ = false;
+  second_began_ = now;
+  syncs_.end_second();
+  lags_.end_second();
+  std::erase_if(peers_, [now](const auto& entry) { return now - entry.second.heard_at > health_valid_for; });
+  for (auto& [node, peer] : peers_) peer.round_trips.end_second();
+  (saturated_seconds_ <<= 1)[0] = load_.is_saturated;
+  (busy_seconds_ <<= 1)[0] = was_second_busy();
+
+  own_.set_is_busy(busy_seconds_.count() >= reported_seconds);
+  degradation_.update(now, compare(), own_.is_busy(), out);
+
+  own_.set_sync_us(to_health_us(syncs_.reached_in(reported_seconds)));
+  own_.set_lag_us(to_health_us(lags_.reached_in(reported_seconds)));
+  own_.set_round_trip_us(to_health_us(network_delay(reported_seconds)));
+  own_.set_cpu_percent(load_.cpu_percent);
+  own_.set_is_slow(degradation_.is_slow());
+  own_.set_withheld_percent(degradation_.withheld_percent());
+  // Without traffic, a slow disk would seem to have recovered.
+  if (degradation_.conditions().of(NodeResource::Disk).state == ResourceCondition::State::Slow)
+    proposals_.probe_disk(out);
+}
+
+void HealthMonitor::clock_received(MonoTime now, NodeId from, const peer::Clock& clock) {
+  if (!clock.has_health() || config_.level < levels::degraded_nodes) return;
+  const auto [entry, is_new] = peers_.try_emplace(from);
+  Peer& peer = entry->second;
+  if (is_new) {
+    const auto self = std::ranges::find(config_.members, config_.node, &Member::node);
+    const auto other = std::ranges::find(config_.members, from, &Member::node);
+    peer.is_remote = self != config_.members.end() && other != config_.members.end() && self->domain != other->domain;
+    peer.is_comparable = peer.is_remote && self->region == other->region;
+  }
+  peer.heard_at = now;
+  peer.health = clock.health();
+  // The first echo may be of this node's previous run.
+  if (!is_new && peer.health.has_echo_us()) {
+    const auto round_trip_us = static_cast<std::int32_t>(to_health_us({now.ns}) - peer.health.echo_us());
+    peer.round_trips.add(DelayWindow::from_us(round_trip_us));
+  }
+}
+
+void HealthMonitor::add_to_clock(MonoTime now, NodeId to, peer::Clock& clock) const {
+  if (config_.level < levels::degraded_nodes) return;
+  peer::Health& health = *clock.mutable_health() = own_;
+  health.set_sent_us(to_health_us({now.ns}));
+  if (const auto peer = peers_.find(to); peer != peers_.end()) {
+    health.set_echo_us(peer->second.health.sent_us() + to_health_us(now - peer->second.heard_at));
+  } else if (own_.withheld_percent() > 0) {
+    clock.set_unfit(true);  // An older version would hand the shards straight back.
+  }
+}
+
+Willingness HealthMonitor::willingness(NodeId node, ShardId shard) const {
+  const auto peer = peers_.find(node);
+  if (peer == peers_.end() && node != config_.node) return Willingness::Willing;
+  const peer::Health& health = node == config_.node ? own_ : peer->second.health;
+  if (health.is_slow()) return Willingness::Slow;
+  return shard.value() * 37 % 100 < health.withheld_percent() ? Willingness::Recovering : Willingness::Willing;
+}
+
+// This takes longer than the degradation of a node whose links are all slow, which is reported instead.
+bool HealthMonitor::is_slow_link(const Peer& peer, Duration usual) const {
+  std::int64_t limit_ns = Degradation::slow_factor * usual.ns + noticeable_round_trip.ns;
+  for (const peer::Health* end : {&own_, &peer.health}) {
+    if (end->is_busy() || end->withheld_percent() == 100) return false;
+    limit_ns += lag_allowance * DelayWindow::from_us(end->lag_us()).ns;
+  }
+  return peer.is_comparable && peer.round_trips.reached_in(2 * sustained_seconds).ns > limit_ns;
+}
+
+void HealthMonitor::report(NodePerformance& performance) const {
+  performance.disk_sync = syncs_.median();
+  performance.loop_lag = lags_.median();
+  performance.conditions = degradation_.conditions();
+  const Duration usual = network_delay(reported_seconds);
+  for (const auto& [node, peer] : peers_) {
+    if (peer.is_remote) performance.links.push_back({node, peer.round_trips.median(), is_slow_link(peer, usual)});
+  }
+}
+
+void HealthMonitor::check_invariants() const {
+  degradation_.check_invariants();
+  CHASQUI_ASSERT(own_.is_slow() == degradation_.is_slow() && own_.withheld_percent() == degradation_.withheld_percent(),
+                 "the neighbours hear of the current decision");
+  CHASQUI_ASSERT(!peers_.contains(config_.node), "a node is compared with other nodes");
+  CHASQUI_ASSERT(!last_step_ || lag_probe_ > *last_step_, "a probe that is due has run");
+}
+
+}  // namespace chasqui
