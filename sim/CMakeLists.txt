@@ -86,6 +86,8 @@ if(wanted)
   set_tests_properties(sim.diverge PROPERTIES LABELS "release;sim" TIMEOUT 120)
   add_test(NAME sim.own_cluster COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_own_cluster $<TARGET_FILE:chasqui-sim>)
   set_tests_properties(sim.own_cluster PROPERTIES LABELS "release;sim" TIMEOUT 60)
+  add_test(NAME sim.slow_nodes COMMAND chasqui-sim run --slow-nodes --seeds 1..18)
+  set_tests_properties(sim.slow_nodes PROPERTIES LABELS "release;sim" TIMEOUT 180)
   file(GLOB regressions CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/regressions/*.txt)
   add_test(NAME sim.regressions COMMAND chasqui-sim regressions ${regressions} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   # Each known answer of a node comes about: a judge shows nothing of one that is never asked for.

@@ -57,6 +57,7 @@ ClusterShape shape_of(const Plan& plan) {
   shape.rare_branches = plan.knobs.maybe_ppm != 0;
   shape.is_organization = plan.knobs.organization != 0;
   if (!plan.is_cluster()) return shape;
+  shape.healed_max = static_cast<Time>(plan.knobs.healed_ms) * millisecond;
   shape.local_max = static_cast<Time>(plan.knobs.local_ms) * millisecond;
   for (const std::uint32_t person : plan.owners) shape.region_of_device.push_back(plan.region_of_person(person));
   for (std::uint32_t node = 0; node < plan.nodes; ++node) {

@@ -26,6 +26,7 @@ struct ClusterShape {
   std::vector<std::uint32_t> region_of = {};         // by node
   Time local_max = 0;                                // the knob local_ms
   std::vector<std::uint32_t> region_of_device = {};  // devices stay there only with `local_max`
+  Time healed_max = 0;                               // the knob healed_ms
 
   [[nodiscard]] bool is_cluster() const { return !process_of.empty(); }
   void see(const Fact& fact);  // shards move

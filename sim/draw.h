@@ -81,6 +81,7 @@ enum class Concern : std::uint32_t {
   Settings = 190,
   Scenario = 200,
   ColdRows = 201,
+  SlowNodes = 210,
 };
 
 __extension__ using Wide = unsigned __int128;

@@ -19,6 +19,7 @@
 #include "proto/state.pb.h"
 #include "sim/event_queue.h"
 #include "sim/model/logged.h"
+#include "sim/slowness.h"
 
 namespace chasqui::sim {
 
@@ -257,6 +258,14 @@ struct SessionOver {  // closed by either side
 struct NodeHindered {  // it stands still, or its disk does, for so long from now on
   std::uint32_t node = 0;
   Time length = 0;
+};
+struct NodeSlowed {  // with its whole process
+  std::uint32_t node = 0;
+  Slowness slowness;
+};
+struct DegradationNamed {
+  std::uint32_t node = 0;
+  NodeResource resource{};
 };
 struct DiskFilled {  // it takes no new content for so long from now on, nor a state that its node lacks
   std::uint32_t node = 0;
@@ -784,11 +793,11 @@ using FactKinds = std::variant<
     CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed, PresenceListed,
     NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound, SessionsRegistered, AskRepeated,
     ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown, TellsLost, ShardPlaced, CellListed,
-    ReadinessProbed, GroupChanged, ReplicaErased, ReplicaMade, DecisionCompared, BackupRestored, LoneClockJumped,
-    AccountCallMade, AccountCallAnswered, AccountRowFound, InvalidPayloadSent, BlobRowMissing, ApiSent, ApiRequested,
-    ApiResponded, WebhookCalled, ShardRowsFound, PushServiceCalled, ChatObserved, HeartbeatLeft, ApiQueryLeft,
-    RecoveryChecked, RunContinued, SessionObserved, GrantsRetried, CallObserved, SettingRequested, SettingsHeld,
-    ScenarioEnded, ServerFaultBegan, ClockFrozen>;
+    NodeSlowed, DegradationNamed, ReadinessProbed, GroupChanged, ReplicaErased, ReplicaMade, DecisionCompared,
+    BackupRestored, LoneClockJumped, AccountCallMade, AccountCallAnswered, AccountRowFound, InvalidPayloadSent,
+    BlobRowMissing, ApiSent, ApiRequested, ApiResponded, WebhookCalled, ShardRowsFound, PushServiceCalled, ChatObserved,
+    HeartbeatLeft, ApiQueryLeft, RecoveryChecked, RunContinued, SessionObserved, GrantsRetried, CallObserved,
+    SettingRequested, SettingsHeld, ScenarioEnded, ServerFaultBegan, ClockFrozen>;
 
 template <class Known, class Variant>
 constexpr bool is_kind_of = false;

@@ -72,6 +72,7 @@
 #include "sim/invariants/i69_account_settings.h"
 #include "sim/invariants/i70_specification.h"
 #include "sim/invariants/i71_success.h"
+#include "sim/invariants/i72_slow_nodes.h"
 
 namespace chasqui::sim {
 
@@ -182,6 +183,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<CallAgreement>(model_));
   invariants_.push_back(std::make_unique<Specification>());
   invariants_.push_back(std::make_unique<RequestsSucceed>());
+  invariants_.push_back(std::make_unique<SlowNodes>(shape));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

@@ -17,6 +17,7 @@
 #include "sim/disk/sim_log.h"
 #include "sim/disk/sim_store.h"
 #include "sim/event_queue.h"
+#include "sim/slowness.h"
 
 namespace chasqui::sim {
 
@@ -82,6 +83,8 @@ struct VirtualNode {
   Time sync_fails_down = 0;
 
   // Its CPU's mood.
+  Slowness slowness;
+  Time sync_began = 0;
   Time cpu_slow_until = 0;
   std::uint64_t cpu_factor = 1;
 

@@ -577,6 +577,10 @@ constexpr Canary all_canaries[] = {
     {381, "outsider_streams", "a bot streams into a group that it is not a member of", {70}, "scenario", true},
     {560, "stranger_connects", "a node accepts a peer with another identity", {42}, "cluster"},
     {561, "stranger_archives", "a cluster writes to the backup of another one", {42}, "archive"},
+    {590, "slow_node_keeps_leading", "a node with a slow disk, CPU or network keeps its shards", {72}, "slow"},
+    {591, "slow_without_comparison", "a node gives way although its peers are as slow", {72}, "slow"},
+    {592, "busy_taken_for_starved", "a node gives way because it has much work", {72}, "slow"},
+    {593, "relapse_forgotten", "a node that is slow repeatedly takes its shards back each time", {72}, "slow"},
     {360, "leaver_not_flagged", "existing conversations do not notice a suspension or a deletion", {60}, ""},
     {362, "retry_not_replayed", "a retry with an Idempotency-Key fails once its recipient is deleted", {60}, ""},
 };

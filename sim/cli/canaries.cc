@@ -28,7 +28,7 @@ constexpr int told = 128;
 
 // Most bugs show as well in a small plan, which costs far less.
 bool has_small_plan(const Canary& canary, std::uint64_t seed) {
-  return canary.plans.ends_with("scenario") || (seed % 4 != 0 && canary.plans != "regions");
+  return canary.plans.ends_with("scenario") || (seed % 4 != 0 && canary.plans != "regions" && canary.plans != "slow");
 }
 
 PlanOverrides where_it_shows(const Canary& canary, std::uint64_t seed, PlanOverrides overrides) {
@@ -43,6 +43,7 @@ PlanOverrides where_it_shows(const Canary& canary, std::uint64_t seed, PlanOverr
   }
   if (canary.plans == "changing") overrides.changing = true;
   if (canary.plans == "regions") overrides.scenario = Scenario::IsolatedRegions;
+  if (canary.plans == "slow") overrides.scenario = Scenario::SlowNodes;
   if (canary.plans == "cells") overrides.cells = overrides.changing = true;
   return overrides;
 }

@@ -17,9 +17,10 @@ namespace {
 // Released versions accept these combinations, so they are not errors.
 void warn_of_ignored_options(const PlanOverrides& given) {
   const bool grows = given.scenario == Scenario::Growth;
-  if (!grows && given.scenario != Scenario::IsolatedRegions) return;
-  const auto warn_if = [grows](bool is_given, const char* what) {
-    if (is_given) std::fprintf(stderr, "warning: %s ignores %s\n", grows ? "--growth" : "--isolated-regions", what);
+  if (given.scenario == Scenario::Drawn) return;
+  const char* flag = grows ? "--growth" : given.scenario == Scenario::SlowNodes ? "--slow-nodes" : "--isolated-regions";
+  const auto warn_if = [flag](bool is_given, const char* what) {
+    if (is_given) std::fprintf(stderr, "warning: %s ignores %s\n", flag, what);
   };
   warn_if(given.shards.has_value(), "--shards");
   warn_if(given.devices.has_value(), "--devices");
@@ -81,6 +82,7 @@ std::string Options::plan_words(std::uint64_t seed) const {
   if (overrides.nodes_most) absl::StrAppend(&line, "..", *overrides.nodes_most);
   if (overrides.unconnected) absl::StrAppend(&line, " --unconnected");
   if (overrides.scenario == Scenario::IsolatedRegions) absl::StrAppend(&line, " --isolated-regions");
+  if (overrides.scenario == Scenario::SlowNodes) absl::StrAppend(&line, " --slow-nodes");
   if (overrides.scenario == Scenario::Growth) absl::StrAppend(&line, " --growth");
   if (overrides.changing) absl::StrAppend(&line, overrides.cells ? " --cells" : " --changing");
   if (overrides.shards) absl::StrAppend(&line, " --shards ", *overrides.shards);
@@ -132,6 +134,9 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
     sub->add_flag_callback(
         "--isolated-regions", [&options] { options.overrides.scenario = Scenario::IsolatedRegions; },
         "Run the scenario in which each of three regions is cut off in turn");
+    sub->add_flag_callback(
+        "--slow-nodes", [&options] { options.overrides.scenario = Scenario::SlowNodes; },
+        "Run the scenario in which the disk, CPU or links of one node or of all nodes are slow");
     sub->add_flag_callback(
         "--growth", [&options] { options.overrides.scenario = Scenario::Growth; },
         "Run the scenario in which one node grows to --nodes (at least 9; default: 1000) in three regions, without "
@@ -303,7 +308,7 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
     if (sub->count("--fault") > 0) options.fault = fault;
     if (options.config.empty() || !*sub) continue;
     for (const char* drawn_by_seed : {"--seed", "--nodes", "--shards", "--devices", "--seconds", "--class",
-                                      "--changing", "--cells", "--isolated-regions", "--growth"}) {
+                                      "--changing", "--cells", "--isolated-regions", "--slow-nodes", "--growth"}) {
       if (sub->count(drawn_by_seed) > 0)
         return refuse(std::string(drawn_by_seed) + " cannot be combined with --config, which defines the whole run");
     }

@@ -143,7 +143,8 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
   X(Reupload, "reupload", "device `subject` uploads its `object`-th spare file, which no message references")          \
   X(AddCell, "add_cell", "an operator adds a cell of `size` shards in the region of node `subject`, as cell `object`") \
   X(SignUp, "sign_up", "a stranger at node `subject` asks once for the username `object`, which others want too")      \
-  X(CloseCell, "close_cell", "an operator says once that cell `object` is closed; size 1: that it is open")
+  X(CloseCell, "close_cell", "an operator says once that cell `object` is closed; size 1: that it is open")            \
+  X(Degrade, "degrade", "the machine of node `subject` has slowness `object` (slowness.h) of `size` ms for `length`")
 
 enum class ItemKind : std::uint8_t {
 #define CHASQUI_SIM_ITEM(name, word, meaning) name,
@@ -219,6 +220,7 @@ struct Item {
   X(old_level, 1, "the feature level of the program with which a node begins if the plan upgrades it")                 \
   X(sign_up_s, 0, "people sign up within this time from the start, except for the first two; 0: all immediately")      \
   X(local_ms, 0, "most that a message within one region may take (I67); devices then stay in their region")            \
+  X(healed_ms, 0, "the highest p95 of sends once the cluster has healed around a slow node (I72)")                     \
   X(few, 0, "most that is kept where a bound of the core (CHASQUI_FEW) allows more; 0: as much as the bound")
 
 struct Knobs {

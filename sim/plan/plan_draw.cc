@@ -24,6 +24,7 @@
 #include "sim/plan/plan_requests.h"
 #include "sim/plan/plan_stops.h"
 #include "sim/plan/region_scenarios.h"
+#include "sim/plan/slow_nodes.h"
 #include "sim/plan/time_left.h"
 
 namespace chasqui::sim {
@@ -249,6 +250,7 @@ void draw_audits(Plan& plan) {
 
 Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   if (overrides.scenario == Scenario::IsolatedRegions) return isolated_regions(seed);
+  if (overrides.scenario == Scenario::SlowNodes) return slow_nodes(seed);
   if (overrides.scenario == Scenario::Growth)
     return growth_to(std::max(growth_nodes_min, overrides.nodes.value_or(1'000)), seed);
   Dice dice(seed, Concern::Plan, 1);
@@ -298,6 +300,7 @@ Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   draw_push(plan, !overrides.points_off);
   draw_calls(plan);
   draw_idle_periods(plan, !overrides.points_off);
+  draw_slow_node(plan);
   draw_archive(plan, !overrides.points_off);
   if (!overrides.points_off) draw_prefetch_faults(plan);
   if (!overrides.seconds) draw_last_words(plan);

@@ -8,7 +8,8 @@
 
 namespace chasqui::sim {
 
-enum class Scenario : std::uint8_t { Drawn, IsolatedRegions, Growth };  // see region_scenarios.h
+// See region_scenarios.h and slow_nodes.h.
+enum class Scenario : std::uint8_t { Drawn, IsolatedRegions, Growth, SlowNodes };
 
 // What the caller fixes; the rest is drawn. Fixing one leaves the draws of the others as they are.
 struct PlanOverrides {

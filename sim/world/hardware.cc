@@ -43,6 +43,17 @@ void Hardware::slow_cpu(VirtualNode& node, const Item& item) const {
   see(NodeHindered{node.index, item.length});
 }
 
+void Hardware::degrade(const VirtualNode& node, const Item& item) const {
+  const auto kind = static_cast<Slowness::Kind>(item.object % static_cast<std::uint32_t>(Slowness::Kind::Count));
+  const Slowness slowness{kind, static_cast<Time>(std::clamp<std::uint64_t>(item.size, 1, 10'000)) * millisecond,
+                          now() + item.length};
+  for (const auto& each : world_.nodes.of_process(plan_.process_of(node.index))) {
+    each->slowness = slowness;
+    see(NodeHindered{each->index, item.length + 2 * slowness.delay});
+  }
+  see(NodeSlowed{node.index, slowness});
+}
+
 void Hardware::freeze_clock(VirtualNode& node, const Item& item) const {
   if (node.wall_frozen_until <= now()) node.wall_frozen_ms = node.now(now()).wall.ms;
   node.wall_frozen_until = std::max(node.wall_frozen_until, now() + item.length);
@@ -119,8 +130,8 @@ void Hardware::lose_syncs(VirtualNode& node, const Item& item) {
 }
 
 void Hardware::heal(VirtualNode& node) {
-  for (Time* until :
-       {&node.full_until, &node.behind_until, &node.no_room_until, &node.cpu_slow_until, &node.wall_frozen_until}) {
+  for (Time* until : {&node.full_until, &node.behind_until, &node.no_room_until, &node.cpu_slow_until,
+                      &node.slowness.until, &node.wall_frozen_until}) {
     *until = std::min(*until, now());
   }
   node.sync_fails = false;

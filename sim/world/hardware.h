@@ -18,6 +18,7 @@ class Hardware : public Part {
   void fill_disk(VirtualNode& node, const Item& item);
   static void fail_a_sync(VirtualNode& node, const Item& item);
   void slow_cpu(VirtualNode& node, const Item& item) const;
+  void degrade(const VirtualNode& node, const Item& item) const;  // its whole machine
   void freeze_clock(VirtualNode& node, const Item& item) const;
   void jump_clock(const VirtualNode& node, const Item& item) const;  // of its whole machine
   void damage(VirtualNode& node, const Item& item);

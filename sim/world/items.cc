@@ -13,15 +13,15 @@ namespace {
 bool is_of_node(ItemKind kind) {
   return kind == ItemKind::Pause || kind == ItemKind::SlowDisk || kind == ItemKind::StuckDisk ||
          kind == ItemKind::BreakAll || kind == ItemKind::WallJump || kind == ItemKind::Corrupt ||
-         kind == ItemKind::StuckPrefetch || is_cut(kind);
+         kind == ItemKind::Degrade || kind == ItemKind::StuckPrefetch || is_cut(kind);
 }
 
 // How long the item may make requests fail, or nullopt if it must not.
 std::optional<Time> outage_of(const Item& item, const Plan& plan) {
   using enum ItemKind;
-  constexpr ItemKind timed[] = {Crash,     PowerCut, Pause,       Stop,      SlowDisk,   StuckDisk, StuckPrefetch,
-                                FullDisk,  SlowCpu,  FrozenClock, Cut,       Isolate,    Split,     LinkBreak,
-                                LinkStall, NoQuorum, LeaderParts, LostFiles, RottenFiles};
+  constexpr ItemKind timed[] = {Crash,     PowerCut, Pause,       Stop,      SlowDisk,    StuckDisk, StuckPrefetch,
+                                FullDisk,  SlowCpu,  FrozenClock, Cut,       Isolate,     Split,     LinkBreak,
+                                LinkStall, NoQuorum, LeaderParts, LostFiles, RottenFiles, Degrade};
   // These end with a repair or with an operator's action, and a clock that has jumped stays wrong.
   constexpr ItemKind lasting[] = {SyncError, Damage, LostSyncs, Wipe, Rot,     Corrupt,
                                   StaleDisk, Vanish, Remove,    Join, AddCell, WallJump};
@@ -123,6 +123,7 @@ void Items::start(const Item& item) {
     case ItemKind::StuckPrefetch: return world_.late_scans.stick_prefetches(node, item);
     case ItemKind::FullDisk: return world_.hardware.fill_disk(node, item);
     case ItemKind::SyncError: return world_.hardware.fail_a_sync(node, item);
+    case ItemKind::Degrade: return world_.hardware.degrade(node, item);
     case ItemKind::SlowCpu: return world_.hardware.slow_cpu(node, item);
     case ItemKind::FrozenClock: return world_.hardware.freeze_clock(node, item);
     case ItemKind::WallJump: return world_.hardware.jump_clock(node, item);

@@ -162,6 +162,7 @@ void Nodes::heal() {
 
 void Nodes::feed(VirtualNode& node, Input input) {
   if (!node.up()) return;
+  node.free_at = std::max(node.free_at, node.slowness.runs_at(now()));
   if (node.inbox.empty() && node.free_at <= now() && node.frozen_until <= now()) return step(node, std::move(input));
   node.inbox.push_back(std::move(input));
   node.inbox_causes.push_back(course_.event());
@@ -172,7 +173,7 @@ void Nodes::feed(VirtualNode& node, Input input) {
 
 void Nodes::runs(VirtualNode& node) {
   if (!node.run_pending || !node.up()) return;
-  const Time free = std::max(node.free_at, node.frozen_until);
+  const Time free = std::max({node.free_at, node.frozen_until, node.slowness.runs_at(now())});
   if (free > now()) return push(free, EventKind::NodeRuns, node.index, 0);
   node.run_pending = false;
   put_back(node);
@@ -286,33 +287,35 @@ void Nodes::wakes(VirtualNode& node, Time meant) {
   if (early && !chance_ppm(noise(Concern::Spurious, node.index, steps_), plan_.knobs.spurious_ppm)) {
     return set_wake(node);
   }
-  feed(node, Tick{});
+  feed(node, node.slowness.is(Slowness::Kind::Busy, now()) ? Tick{95, true} : Tick{});
 }
 
 // ----------------------------------------------------------------------------------------------------------- its disks
 
 void Nodes::begin_sync(VirtualNode& node) {
   node.log.begin_sync();
+  node.sync_began = now();
   node.sync_finds_no_room = node.no_room_until > now();
   const std::uint64_t bits = noise(Concern::Sync, node.index, static_cast<std::uint64_t>(now()));
   std::uint64_t us = log_uniform(bits, std::max<std::uint64_t>(1, plan_.knobs.sync_us), 4 * plan_.knobs.sync_us + 1);
   if (node.slow_until > now()) us *= node.slow_factor;
-  push(now() + static_cast<Time>(us) * microsecond, EventKind::LogSynced, node.index, node.incarnation);
+  push(now() + node.slowness.sync_delay(now()) + static_cast<Time>(us) * microsecond, EventKind::LogSynced, node.index,
+       node.incarnation);
 }
 
 void Nodes::log_synced(VirtualNode& node) {
   if (node.log.idle()) return;
   if (node.stuck_until > now()) return push(node.stuck_until, EventKind::LogSynced, node.index, node.incarnation);
   if (world_.hardware.sync_stops(node)) return;
-  const AppendId id = node.log.end_sync();
+  const LogAppended appended{node.log.end_sync(), {now() - node.sync_began}};
   world_.stale_disks.synced(node);
   if (plan_.plan_class == PlanClass::Beyond) node.guard.synced(now(), node.log.tails());
-  while (options_.on_cause && !node.append_causes.empty() && node.append_causes.begin()->first <= id) {
+  while (options_.on_cause && !node.append_causes.empty() && node.append_causes.begin()->first <= appended.id) {
     options_.on_cause(node.append_causes.begin()->second);
     node.append_causes.erase(node.append_causes.begin());
   }
   if (node.log.waiting()) begin_sync(node);
-  if (options_.lie != Lie::EarlyAck) feed(node, LogAppended{id});
+  if (options_.lie != Lie::EarlyAck) feed(node, appended);
 }
 
 // Beside those that are due in their time.

@@ -59,6 +59,8 @@ Time Peers::frame_delay(PeerLink& link, std::size_t side) {
   }
   if (chance_ppm(rare, 1'000)) delay += static_cast<Time>(below(mix(rare, bits), 100'000)) * microsecond;
   if (sender.stall_until > now()) delay += sender.stall;
+  for (std::size_t end = 0; end < 2; ++end)
+    delay += world_.nodes.of_process(link.ends[end]).front()->slowness.frame_delay(now(), end == side, mix(bits, rare));
   // A stream recovers from most losses without a timeout; from the others after 200 ms, doubled for each.
   rare = mix(rare, golden);
   for (Time stall = 200 * millisecond; !healed() && stall < 10 * second && chance_ppm(rare, plan_.knobs.loss_ppm / 20);
