@@ -104,6 +104,7 @@ json::value value_of(const Message& message, const FieldDescriptor* field, int i
   if (type == FieldDescriptor::TYPE_UINT64)
     return index < 0 ? reflection.GetUInt64(message, field) : reflection.GetRepeatedUInt64(message, field, index);
   if (type == FieldDescriptor::TYPE_INT64) return reflection.GetInt64(message, field);
+  if (type == FieldDescriptor::TYPE_DOUBLE) return reflection.GetDouble(message, field);
   if (type == FieldDescriptor::TYPE_BOOL) return reflection.GetBool(message, field);
   if (type == FieldDescriptor::TYPE_FIXED64) return json::string(absl::StrCat(reflection.GetUInt64(message, field)));
   if (type == FieldDescriptor::TYPE_ENUM)

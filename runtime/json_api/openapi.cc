@@ -190,6 +190,8 @@ class OpenApiBuilder {
         names.emplace_back(absl::AsciiStrToLower(choices->value(i)->name()));
     } else if (field.type() == FieldDescriptor::TYPE_BYTES || field.type() == FieldDescriptor::TYPE_FIXED64) {
       schema["pattern"] = field.type() == FieldDescriptor::TYPE_BYTES ? "^([0-9a-fA-F]{2})*$" : "^[0-9]+$";
+    } else if (field.type() == FieldDescriptor::TYPE_DOUBLE) {
+      schema["type"] = "number";
     } else if (field.type() == FieldDescriptor::TYPE_BOOL) {
       schema["type"] = "boolean";
     } else if (field.type() != FieldDescriptor::TYPE_STRING) {

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/meta/wishes.h"
 #include "net/clock.h"
+#include "runtime/cluster/performance_report.h"
 #include "runtime/operations/cluster_admin.h"
 
 namespace chasqui {
@@ -150,6 +151,7 @@ void ClusterAdmin::add_processes(const std::map<ProcessId, std::uint64_t>& leads
     if (const auto report = reports.find(process); report != reports.end() && is_connected) {
       node.set_version(report->second->version());
       node.set_commit(report->second->commit());
+      if (report->second->has_performance()) describe_performance(report->second->performance(), node);
     }
     const auto entry = std::ranges::find(config_.peers, process.value(), &PeerEntry::node);
     if (entry != config_.peers.end() && !entry->zone.empty()) {

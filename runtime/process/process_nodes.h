@@ -28,6 +28,7 @@
 #include "runtime/cluster/cell_load.h"
 #include "runtime/cluster/peer_exchange.h"
 #include "runtime/cluster/peer_memory.h"
+#include "runtime/cluster/performance_report.h"
 #include "runtime/cluster/status_warnings.h"
 #include "runtime/config/cluster_plan.h"
 #include "runtime/config/config.h"
@@ -164,6 +165,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   peer::NodeReport report_;
   WarningLog warning_log_;
   CellLoadMeter cell_load_;
+  PerformanceMeter performance_;
   std::function<void(const absl::Status&)> failed_;
   std::optional<storage::DirectoryLock> lock_;  // of the data directory
   ClusterPlan plan_;

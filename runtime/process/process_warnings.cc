@@ -51,6 +51,7 @@ void ProcessNodes::update_report() {
   const bool uses_certificates = !member_ || std::ranges::any_of(plan_.others, has_certificate);
   report_ = make_own_report(config_, tls_.get(), uses_certificates ? peer_tls_.get() : nullptr);
   cell_load_.add_to(report_);
+  *report_.mutable_performance() = performance_.report();
   if (bucket_monitor_) *report_.mutable_object_store() = bucket_monitor_->report();
   report_.set_identity(identity_->get().SerializeAsString());
   if (exchange_) exchange_->links().set_report(report_);
@@ -71,6 +72,11 @@ NodeReports ProcessNodes::current_reports() const {
 StatusWarnings ProcessNodes::warnings() const {
   const NodeReports reports = current_reports();
   StatusWarnings all;
+  NodeReports of_linked = reports;
+  std::erase_if(of_linked, [this](const auto& one) {
+    return one.first != plan_.process && !exchange_->links().is_linked(one.first);
+  });
+  add_performance_warnings(of_linked, all);
   add_certificate_warnings(reports, now().wall, all);
   add_bucket_warnings(reports, all);
   add_setting_warnings(reports, plan_.process, all);
@@ -85,14 +91,17 @@ void ProcessNodes::log_warnings() {
 
 void ProcessNodes::measure_cells() {
   const auto sum = std::make_shared<std::map<CellId, CellWork>>();
-  const auto add = [sum](Reactor& reactor) {
+  const auto threads = std::make_shared<std::vector<NodePerformance>>();
+  const auto add = [sum, threads](Reactor& reactor) {
+    threads->push_back(reactor.performance());
     for (const auto& [cell, work] : reactor.cell_work()) {
       (*sum)[cell].messages += work.messages;
       (*sum)[cell].sessions += work.sessions;
     }
   };
-  nodes_.at_each(add, [this, sum] {
-    if (cell_load_.sample(mono_now(), *sum)) update_report();
+  nodes_.at_each(add, [this, sum, threads] {
+    const bool has_load_changed = cell_load_.sample(mono_now(), *sum);
+    if (performance_.sample(mono_now(), *threads) || has_load_changed) update_report();
     nodes_.after(seconds(5), [this] { measure_cells(); });
   });
 }

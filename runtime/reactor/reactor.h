@@ -125,6 +125,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   [[nodiscard]] boost::json::object stats();
   [[nodiscard]] NodeId node_id() const { return seat_.node; }
   [[nodiscard]] std::map<CellId, CellWork> cell_work() const { return node_.cell_work(); }
+  [[nodiscard]] NodePerformance performance() const { return node_.performance(); }
   [[nodiscard]] ShardStanding standing(ShardId shard) const { return node_.standing(shard); }
   [[nodiscard]] NodeWatch watch() const { return node_.watch(now()); }
   [[nodiscard]] VerificationStatus verification() const { return node_.verification(); }

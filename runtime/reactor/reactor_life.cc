@@ -10,6 +10,7 @@
 #include "core/base/text.h"
 #include "net/clock.h"
 #include "runtime/base/logging.h"
+#include "runtime/cluster/performance_report.h"
 #include "runtime/cluster/store_generations.h"
 #include "runtime/reactor/reactor.h"
 
@@ -123,20 +124,6 @@ void Reactor::stop() {
   });
 }
 
-namespace {
-
-boost::json::object counted(const Latencies& times) {
-  boost::json::object counts;
-  for (std::size_t i = 0; i < Latencies::bounds_ms.size(); i++) {
-    counts[absl::StrCat(Latencies::bounds_ms[i])] = times.counts()[i];
-  }
-  counts["more"] = times.counts().back();
-  counts["sum"] = times.sum().ns / 1'000'000;
-  return counts;
-}
-
-}  // namespace
-
 void Reactor::add_watch(boost::json::object& stats) {
   const NodeWatch watch = node_.watch(now());
   stats["shards_without_leader"] = watch.shards_without_leader;
@@ -148,8 +135,9 @@ void Reactor::add_watch(boost::json::object& stats) {
   stats["store_rebuilding"] = watch.is_rebuilding;
   stats["clock_unconfirmed"] = !watch.permit.is_clock_confirmed;
   stats["purge_age_ms"] = std::max<std::int64_t>(now().wall.ms - maintenance_.record().purged_ms(), 0);
-  stats["accepted_ms"] = counted(watch.accepted);
-  stats["delivered_ms"] = counted(watch.delivered);
+  stats["accepted_ms"] = histogram_stats(watch.accepted);
+  stats["delivered_ms"] = histogram_stats(watch.delivered);
+  add_performance_stats(node_.performance(), stats);
   const NodeSizes sizes = node_.sizes();
   const Limits& limits = config_.limits;
   boost::json::object queues;

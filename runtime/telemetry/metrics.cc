@@ -43,6 +43,20 @@ constexpr Figure all_figures[] = {
     {"chasqui_delivered_seconds", MetricType::Histogram, "delivered_ms", ms, "",
      "Latency from the acceptance of a message to its push to a device. One push in 16 is sampled, and clock skew "
      "between nodes affects the value."},
+    {"chasqui_stage_seconds", MetricType::Histogram, "stage_ms", ms, "stage",
+     "Time of a message in each stage. On its shard's leader: queue (until it is proposed), disk_sync, replication "
+     "(the further wait for a majority) and apply (the wait for earlier entries and uncached rows). On the recipient's "
+     "node: delivery (until its push), which includes clock skew."},
+    {"chasqui_disk_sync_seconds", MetricType::Gauge, "disk_sync_us", 1e-6, "",
+     "Time to write and sync the log, as the median of the last 20 s. Absent while nothing is written."},
+    {"chasqui_event_loop_lag_seconds", MetricType::Gauge, "loop_lag_us", 1e-6, "",
+     "Time by which timers run late, as the median of the last 20 s. It grows when the thread is overloaded or gets "
+     "too little CPU time."},
+    {"chasqui_peer_rtt_seconds", MetricType::Gauge, "peer_rtt_us", 1e-6, "peer",
+     "Round-trip time to each neighbouring node, including queues and event-loop lag, as the median of the last 20 s."},
+    {"chasqui_degraded", MetricType::Gauge, "degraded", 1, "resource",
+     "1 while this node [leaves its shards to faster nodes](../operating/operations.md#slow-nodes) because of its "
+     "disk, cpu or network."},
     {"chasqui_shards_led", MetricType::Gauge, "shards_led", 1, "", "Number of shards that this node leads."},
     {"chasqui_shards_without_leader", MetricType::Gauge, "shards_without_leader", 1, "",
      "Number of shards for which this node knows no leader. A shard without a leader accepts no writes."},
