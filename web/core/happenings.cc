@@ -56,7 +56,7 @@ struct Tell {
   }
   void operator()(const client::SendRefused& h) {
     name(h, *out.mutable_send_refused());
-    out.mutable_send_refused()->set_recipient_is_deleted(h.recipient_is_deleted);
+    out.mutable_send_refused()->set_refusal(h.reason);
     tell(h.status, *out.mutable_status());
   }
   void operator()(const client::MarksMoved& h) {

@@ -697,6 +697,7 @@ export class Account extends Emitter<AccountEvents> {
         const message = this.#outbox.remove(news);
         const why = new ChasquiError(news.code, news.reason);
         if (news.recipientIsDeleted) why.reason = 'ACCOUNT_DELETED';
+        if (news.isConfined) why.reason = 'CONFINED';
         if (message && isRefused(actOf(message.payload), news.code)) why.refusalId = keyOf(news);
         if (message) this.#onFailed(message, why);
         return;

@@ -36,7 +36,8 @@ test('a_guest_reaches_an_outsider_only_once_they_share_a_group', options, async 
   const direct = await guest.conversation(agent.me);
   assert.equal(direct.other?.status, undefined);
   const denial = { code: 'PERMISSION_DENIED', message: /confined/ };
-  await assert.rejects(direct.send('hello').until('accepted'), denial);
+  await assert.rejects(direct.send('hello').until('accepted'), { ...denial, reason: 'CONFINED' });
+  assert.equal(guest.refusals.at(-1)?.error.reason, 'CONFINED');
   await assert.rejects(direct.send('hello', withFile()).until('accepted'), denial);
   await assert.rejects(guest.createGroup({ title: 'Mine' }), denial);
   await assert.rejects(guest.setProfile({ name: 'Administrator' }), denial);

@@ -10,7 +10,7 @@ import { pictureId } from '../chat/contents.js';
 import type { Core } from './core.js';
 import { asError, ChasquiError, closedError, totpSetupError } from '../base/error.js';
 import { FactStore } from '../accounts/fact_store.js';
-import type { GroupDescription } from '../gen/proto/client_pb.js';
+import { ErrorDetails_Reason, type GroupDescription } from '../gen/proto/client_pb.js';
 import type { Happening, NamesAsked } from '../gen/web/core/web_pb.js';
 import { GroupStore } from '../groups/group_store.js';
 import { HttpApi } from '../net/http_api.js';
@@ -259,7 +259,7 @@ export class Device implements Operations, Holder {
         return;
       }
       case 'sendRefused':
-        if (body.value.recipientIsDeleted)
+        if (body.value.refusal === ErrorDetails_Reason.ACCOUNT_DELETED)
           this.#names.update(this.#otherIn(body.value.conversation), { pictureId: '', status: 'deleted' });
         this.#outgoing.refused(body.value, happening.status);
         this.#callSteps.onRefused({

@@ -123,7 +123,7 @@ export type News =
   | ({ kind: 'sent' } & Sent)
   // `payload` has the hashes of its files.
   | ({ kind: 'accepted'; seq: number; timeMs: number; payload?: Uint8Array; recipientIsSuspended?: boolean } & Place)
-  | ({ kind: 'refused'; code: ErrorCode; reason: string; recipientIsDeleted?: boolean } & Place)
+  | ({ kind: 'refused'; code: ErrorCode; reason: string; recipientIsDeleted?: boolean; isConfined?: boolean } & Place)
   | { kind: 'expires'; conversation: string; seq: number; timeMs: number } // what this device has sent
   | { kind: 'marks'; conversation: string; user: bigint; deliveredSeq: number; readSeq: number }
   | { kind: 'counts'; conversation: string; seq: number; delivered: number; read: number; of: number }

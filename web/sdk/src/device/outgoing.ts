@@ -9,6 +9,7 @@ import {
   About_Kind,
   AttachmentSchema,
   Code,
+  ErrorDetails_Reason,
   FilesSchema,
   PayloadSchema,
   type Attachment,
@@ -202,22 +203,21 @@ export class Outgoing {
     this.#owner.tell({ kind: 'accepted', ...place, seq, timeMs, recipientIsSuspended, ...completed });
     return payload;
   }
-  refused(
-    { conversation, outboxSeq, recipientIsDeleted }: SentBytes,
-    status: { code: Code; message: string } | undefined,
-  ): void {
+  refused({ conversation, outboxSeq, refusal }: SentBytes, status: { code: Code; message: string } | undefined): void {
     const place = { conversation: toHex(conversation), outboxSeq: Number(outboxSeq) };
     const { code, message } = status ?? { code: Code.UNKNOWN, message: '' };
     const payload = this.#forget(place) ?? create(PayloadSchema);
     const { kind, seq } = payload.about ?? { kind: About_Kind.NOTHING, seq: 0n };
     const reason =
       this.#owner.core.ask({ case: 'refusal', value: { code, message, about: { kind, seq } } }) || codeName(code);
+    const recipientIsDeleted = refusal === ErrorDetails_Reason.ACCOUNT_DELETED;
+    const isConfined = refusal === ErrorDetails_Reason.CONFINED;
     if (isRefused(actOf(payload), codeName(code))) {
       const error = { code: codeName(code), message: reason };
-      if (recipientIsDeleted) Object.assign(error, { reason: 'ACCOUNT_DELETED' });
+      if (recipientIsDeleted || isConfined) Object.assign(error, { reason: ErrorDetails_Reason[refusal] });
       this.#owner.refuse({ id: keyOf(place), conversation: place.conversation, ...actionOf(payload), error });
     }
-    this.#owner.tell({ kind: 'refused', ...place, code: codeName(code), reason, recipientIsDeleted });
+    this.#owner.tell({ kind: 'refused', ...place, code: codeName(code), reason, recipientIsDeleted, isConfined });
     this.#owner.transport.compact(); // The journal must not keep a text that the user may now discard.
   }
   #forget(place: Place): Payload | undefined {
