@@ -137,6 +137,12 @@ void Server::stop_accepting() {
   }
 }
 
+void Server::close_sessions(const std::string& reason) {
+  for (const auto& [number, session] : sessions_) {
+    session->close(boost::beast::websocket::close_code::going_away, reason);
+  }
+}
+
 void Server::abort_all() {
   const auto https = https_;
   for (const auto& [number, connection] : https) {

@@ -134,6 +134,8 @@ class Server {
   [[nodiscard]] Endpoint endpoint() const;  // with the real port
   // No new sockets, and those that have no session go once their answer is given.
   void stop_accepting();
+  // Closes every WebSocket with the code 1001, after which a client reconnects.
+  void close_sessions(const std::string& reason);
   // Cuts every socket.
   void abort_all();
   // The operator has named that origin: its pages may connect, and read what is answered.

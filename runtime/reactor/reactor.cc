@@ -221,6 +221,7 @@ void Reactor::turn() {
   if (node_.next_deadline() <= time.mono) {
     inputs_.emplace_back(Tick{load_.cpu_percent(time.mono), load_.is_saturated()});
   }
+  close_sessions_if_isolated(time.mono);
   constexpr std::size_t steps_per_clock = 32;  // a step may take a millisecond
   for (std::size_t i = 0; i < inputs_.size(); i++) {
     if (i % steps_per_clock == steps_per_clock - 1) {

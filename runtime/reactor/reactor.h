@@ -34,6 +34,7 @@
 #include "runtime/json_api/request_body.h"
 #include "runtime/maintenance/store_maintenance.h"
 #include "runtime/media/blob_puller.h"
+#include "runtime/reactor/isolation.h"
 #include "runtime/reactor/load_meter.h"
 #include "runtime/reactor/log_thread.h"
 #include "runtime/reactor/pressure.h"
@@ -196,6 +197,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   void post(Input input);
   void on_synced(AppendId id);
 
+  void close_sessions_if_isolated(MonoTime time);
   void wait_for_signal();
   void on_signal(int number);
   void watch_log();  // a disk that does not come back (R1): exit
@@ -213,6 +215,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   MonoTime deadline_armed_ = MonoTime::never();
   Timer stop_timer_{io_.get_executor()};
   Timer log_timer_{io_.get_executor()};
+  Isolation isolation_;
   bool log_watched_ = false;
   StuckWrite stuck_write_;
   LoadMeter load_;

@@ -73,6 +73,16 @@ std::string Reactor::why_elsewhere() {
   return owner_.must_await_all_nodes() ? cluster_is_forming : "";
 }
 
+// A node that still leads a shard keeps its sessions, because the nodes that it misses may be down.
+void Reactor::close_sessions_if_isolated(MonoTime time) {
+  const bool is_isolated =
+      !node_.ready() && server_.sessions() > 0 && !node_.reaches_majority() && node_.shards_led() == 0;
+  if (!isolation_.has_lasted(time, is_isolated)) return;
+  logging::log(Level::Warn, "closing all sessions, because this node cannot reach a majority of the cluster",
+               {{"sessions", server_.sessions()}});
+  server_.close_sessions(why_elsewhere() + ": try another server");
+}
+
 void Reactor::take(const Note& note, Now now) {
   notes_.take(note, now.mono);
   if (note.kind == NoteKind::StoreIsOld) {
