@@ -18,6 +18,7 @@
 #include "cli/home/names.h"
 #include "cli/ipc/channel.h"
 #include "core/base/digest.h"
+#include "net/client/failover.h"
 #include "net/client/http.h"
 #include "net/clock.h"
 
@@ -44,10 +45,10 @@ absl::StatusOr<Login> parse_login(const net::HttpReply& reply, const std::string
   return login;
 }
 
-absl::StatusOr<net::HttpReply> post(net::ServerList& servers, const std::string& path, const json::object& asked,
-                                    Duration timeout) {
+absl::StatusOr<net::HttpReply> post(net::ServerList servers, const std::string& path, const json::object& asked,
+                                    net::Repeat repeat, Duration timeout) {
   net::HttpCall call{.method = "POST", .target = path, .json = json::serialize(asked)};
-  auto reply = call_any_server(servers, call, timeout);
+  auto reply = net::Failover(std::move(servers), timeout).call(call, repeat);
   ::sodium_memzero(call.json.data(), call.json.size());
   return reply;
 }
@@ -65,8 +66,8 @@ std::string device_name() {
   return absl::StrCat("chasqui on ", host.data()).substr(0, device_name_bytes_max);
 }
 
-absl::StatusOr<Login> call_account(const Home& home, net::ServerList servers, AccountCall call, json::object request,
-                                   std::uint32_t ends_device, Duration timeout) {
+absl::StatusOr<Login> call_account(const Home& home, const net::ServerList& servers, AccountCall call,
+                                   json::object request, std::uint32_t ends_device, Duration timeout) {
   const std::string kind = call == AccountCall::Register ? "accounts"
                            : call == AccountCall::Login  ? "login"
                                                          : "sso/login";
@@ -76,14 +77,15 @@ absl::StatusOr<Login> call_account(const Home& home, net::ServerList servers, Ac
   request["device_name"] = device_name();
   request["secret_hash"] = to_hex(view(hash));
   if (ends_device != 0) request["ends_device"] = ends_device;
+  // The secret identifies a repeated login or registration, but an authorization code works only once.
+  const net::Repeat repeat = call == AccountCall::SingleSignOn ? net::Repeat::Never : net::Repeat::Safe;
   const MonoTime deadline = mono_now() + timeout;
-  auto reply = post(servers, absl::StrCat("/v1/", kind), request, timeout);
+  auto reply = post(servers, absl::StrCat("/v1/", kind), request, repeat, timeout);
   // Behind a load balancer, the next attempt reaches another node.
   for (std::int64_t pause_ms = 250; pause_ms <= 2'000 && reply.ok() && reply->status >= 502; pause_ms *= 2) {
-    if (call == AccountCall::SingleSignOn) break;  // an authorization code works only once
-    if (deadline < mono_now() + milliseconds(2 * pause_ms)) break;
+    if (repeat == net::Repeat::Never || deadline < mono_now() + milliseconds(2 * pause_ms)) break;
     std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));
-    reply = post(servers, absl::StrCat("/v1/", kind), request, deadline - mono_now());
+    reply = post(servers, absl::StrCat("/v1/", kind), request, repeat, deadline - mono_now());
   }
   if (!reply.ok()) return reply.status();
   if (reply->status != 200 && reply->status != 201) {
@@ -109,14 +111,16 @@ absl::Status change_password(net::ServerList servers, const std::string& handle,
   json::object asked{{"handle", handle}, {"password", password.bytes()}, {"new_password", changed.bytes()}};
   if (!totp.empty()) asked["totp"] = totp;
   if (keeps) asked["keeps_device"] = keeps.value();
-  return done_or_why(post(servers, "/v1/password", asked, timeout));
+  // After a lost response, a repetition would report a wrong password.
+  return done_or_why(post(std::move(servers), "/v1/password", asked, net::Repeat::Never, timeout));
 }
 
 absl::Status delete_account(net::ServerList servers, const std::string& handle, const Password& password,
                             const std::string& totp, bool is_trial, Duration timeout) {
   json::object asked{{"handle", handle}, {"password", password.bytes()}, {"is_trial", is_trial}};
   if (!totp.empty()) asked["totp"] = totp;
-  return done_or_why(post(servers, "/v1/deletion", asked, timeout));
+  const net::Repeat repeat = is_trial ? net::Repeat::Safe : net::Repeat::Never;
+  return done_or_why(post(std::move(servers), "/v1/deletion", asked, repeat, timeout));
 }
 
 std::string ask_totp_code() {

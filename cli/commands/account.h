@@ -23,7 +23,7 @@ enum class AccountCall { Register, Login, SingleSignOn };
 // The home must be locked. `ends_device`: which is logged out by this login; 0: none. On success the login is written.
 // `request` has the members that identify the user; those that describe the device are added.
 // Errors: the server's refusal, with its code; Unavailable or DeadlineExceeded: repeat the same command.
-[[nodiscard]] absl::StatusOr<Login> call_account(const Home& home, net::ServerList servers, AccountCall call,
+[[nodiscard]] absl::StatusOr<Login> call_account(const Home& home, const net::ServerList& servers, AccountCall call,
                                                  boost::json::object request, std::uint32_t ends_device,
                                                  Duration timeout);
 

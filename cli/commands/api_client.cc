@@ -14,6 +14,7 @@
 #include "cli/format/url_text.h"
 #include "cli/ipc/session.h"
 #include "core/base/percent_encoding.h"
+#include "net/client/failover.h"
 #include "net/clock.h"
 
 namespace chasqui::cli {
@@ -101,19 +102,6 @@ std::string problem_reason(const absl::Status& status) {
   return reason ? std::string(*reason) : std::string();
 }
 
-absl::StatusOr<net::HttpReply> call_any_server(net::ServerList& servers, const net::HttpCall& call, Duration timeout) {
-  absl::StatusOr<net::HttpReply> reply = absl::UnavailableError("no server is configured: pass --server URL");
-  const Duration each = servers.size() == 1 ? timeout : std::min(timeout, seconds(10));
-  for (std::size_t i = 0; i < servers.size(); i++) {
-    if (i != 0) servers.next();
-    auto next = net::http_call(servers.current(), call, each);
-    const bool has_reply = next.ok() && next->status < 500;
-    if (has_reply || next.ok() || !reply.ok()) reply = std::move(next);
-    if (has_reply) break;
-  }
-  return reply;
-}
-
 bool advance_cursor(const json::object& page, json::object& query) {
   const std::string cursor = string_at(page, "next_cursor");
   if (cursor.empty() || cursor == string_at(query, "cursor")) return false;
@@ -122,14 +110,9 @@ bool advance_cursor(const json::object& page, json::object& query) {
 }
 
 ApiClient ApiClient::over_http(net::ServerList servers, std::string token, Duration timeout) {
-  auto send = [nodes = servers, bearer = token, timeout](net::HttpCall request) mutable {
+  auto send = [failover = net::Failover(servers, timeout), bearer = token](net::HttpCall request) mutable {
     request.token = bearer;
-    if (request.method == "GET") return call_any_server(nodes, request, timeout);
-    // A change must be sent only once, so a harmless request finds a working server first.
-    if (nodes.size() > 1) {
-      if (auto probed = call_any_server(nodes, settings_probe(), timeout); !probed.ok()) return probed;
-    }
-    return net::http_call(nodes.current(), request, timeout);
+    return failover.call(request, request.method == "GET" ? net::Repeat::Safe : net::Repeat::Never);
   };
   ApiClient api(std::move(send), timeout);
   api.servers_ = std::move(servers);
@@ -149,8 +132,8 @@ ApiClient ApiClient::with_kept_connection() const {
   ApiClient api = *this;
   if (!api.servers_) return api;
   // If no server works, the first call reports that.
-  if (api.servers_->size() > 1) call_any_server(*api.servers_, settings_probe(), timeout_).IgnoreError();
-  const auto connection = std::make_shared<net::KeptConnection>(api.servers_->current());
+  const absl::StatusOr<net::Endpoint> server = net::Failover(*api.servers_, timeout_).choose_for_one_attempt();
+  const auto connection = std::make_shared<net::KeptConnection>(server.value_or(api.servers_->current()));
   api.send_ = [connection, bearer = token_, timeout = timeout_](net::HttpCall request) {
     request.token = bearer;
     return connection->call(request, timeout);

@@ -30,7 +30,7 @@ class ApiClient {
 
   // A client of the same servers with another token. For the admin socket, these are the servers that `options` name.
   [[nodiscard]] absl::StatusOr<ApiClient> with_token(const Options& options, std::string token) const;
-  // A copy for one thread's many calls, which must be safe to repeat. It stays with the first server that works.
+  // A copy for one thread's many calls, which must be safe to repeat. It stays with the first server that is ready.
   [[nodiscard]] ApiClient with_kept_connection() const;
 
   // Sends `members` in the query of a GET or DELETE, and otherwise as the body. A 204 returns an empty object.
@@ -53,10 +53,6 @@ class ApiClient {
 
 // Moves `query` to the page after `page`. Returns false if there is none, or if the cursor did not advance.
 [[nodiscard]] bool advance_cursor(const boost::json::object& page, boost::json::object& query);
-
-// Tries each server in turn until one responds with a status below 500. The call must be safe to repeat.
-[[nodiscard]] absl::StatusOr<net::HttpReply> call_any_server(net::ServerList& servers, const net::HttpCall& call,
-                                                             Duration timeout);
 
 // Converts a problem+json response (RFC 9457). Any other body, such as a proxy's page, is judged by its HTTP status.
 [[nodiscard]] absl::Status problem_status(const net::HttpReply& reply);

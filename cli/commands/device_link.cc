@@ -25,6 +25,7 @@
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
+#include "net/client/failover.h"
 
 namespace chasqui::cli {
 namespace {
@@ -189,12 +190,15 @@ absl::Status show_device_link(const Options& options) {
   if (!session.ok()) return session.status();
   const auto login = read_login((*session)->home());
   if (!login.ok()) return login.status();
-  const auto servers = choose_server(options, login->server, "");
+  const auto servers = choose_server(options, login->server, authority_of((*session)->home(), *login));
   if (!servers.ok()) return servers.status();
+  // The new device learns only this server.
+  const auto server = net::Failover(*servers, seconds(options.timeout_s)).choose_for_one_attempt();
+  if (!server.ok()) return server.status();
   if ((*session)->device() != nullptr) {
     if (absl::Status serving = (*session)->serve(); !serving.ok()) return serving;
   }
-  return LinkShower(**session, net::ServerList(servers->current()).text(), login->credentials, options.json).run();
+  return LinkShower(**session, server->url(), login->credentials, options.json).run();
 }
 
 bool is_device_link(std::string_view typed) {

@@ -154,7 +154,10 @@ struct FileTransfer::Upload {
 
 FileTransfer::FileTransfer(net::ServerList servers, const client::Credentials& me, Duration patience,
                            const std::atomic<bool>* is_stopped)
-    : servers_(std::move(servers)), token_(bearer_token(me)), patience_(patience), is_stopped_(is_stopped) {}
+    : servers_(std::move(servers), patience, is_stopped),
+      token_(bearer_token(me)),
+      patience_(patience),
+      is_stopped_(is_stopped) {}
 
 MonoTime FileTransfer::now() {
   return mono_now();
@@ -162,7 +165,7 @@ MonoTime FileTransfer::now() {
 
 FileTransfer::Reply FileTransfer::perform(const Call& call) {
   const long patience_s = static_cast<long>(patience_.ns / 1'000'000'000);
-  curl::Request request = net::direct_request(servers_.current(), call.path,
+  curl::Request request = net::direct_request(servers_.choose(), call.path,
                                               {.connect = seconds(std::clamp(patience_s, 1L, 10L)),
                                                .stall = seconds(stall_timeout_s(patience_s, failures_ > 0))});
   request.method = call.method;
@@ -208,6 +211,8 @@ FileTransfer::Reply FileTransfer::perform(const Call& call) {
   Reply reply{curl::Client().send(request)};
   reply.body = std::move(answer);
   reply.written = std::move(written);
+  // Any node can continue a transfer, because it relays an upload to the node that holds the bytes.
+  if (!reply.is_complete() || (reply.status >= 500 && reply.number("chasqui-pending-ms") == 0)) servers_.leave();
   return reply;
 }
 
@@ -227,8 +232,7 @@ absl::Status FileTransfer::wait_after(const Reply& reply, bool is_recoverable) {
   if (is_pending(reply)) return absl::OkStatus();
   std::string why;
   absl::StatusCode final_code = absl::StatusCode::kUnavailable;
-  bool is_answer = reply.is_complete();
-  if (is_answer) {
+  if (reply.is_complete()) {
     boost::system::error_code error;
     const json::value parsed = json::parse(reply.body, error);
     const json::object problem = !error && parsed.is_object() ? parsed.get_object() : json::object();
@@ -236,8 +240,8 @@ absl::Status FileTransfer::wait_after(const Reply& reply, bool is_recoverable) {
     why = problem.contains("detail") ? string_at(problem, "detail")
                                      : absl::StrCat("the server responded with HTTP ", reply.status,
                                                     reply.status < 500 ? ": it may be an older version" : "");
-    is_answer = problem.contains("detail") || reply.headers.contains("tus-resumable") ||
-                reply.status < 500;  // otherwise a proxy cannot reach the server
+    const bool is_answer = problem.contains("detail") || reply.headers.contains("tus-resumable") ||
+                           reply.status < 500;  // otherwise a proxy cannot reach the server
     if (!is_answer)
       why = absl::StrCat("cannot reach ", servers_.current().url(), ": its proxy responded with HTTP ", reply.status);
     const bool may_pass =
@@ -262,7 +266,6 @@ absl::Status FileTransfer::wait_after(const Reply& reply, bool is_recoverable) {
     if (is_stopped()) return absl::CancelledError("stopped");
     std::this_thread::sleep_for(std::min(pause - waited, stop_looked_at));
   }
-  if (!is_answer && servers_.size() > 1) servers_.next();
   return absl::OkStatus();
 }
 

@@ -17,6 +17,7 @@
 #include "core/base/ids.h"
 #include "core/base/now.h"
 #include "core/client/client.h"
+#include "net/client/failover.h"
 #include "net/client/server_list.h"
 #include "proto/client.pb.h"
 
@@ -68,7 +69,7 @@ class FileTransfer {
   [[nodiscard]] bool download_directly(const std::string& path, const client::Attachment& file, int target,
                                        std::uint64_t offset, const Progress& progress);
 
-  net::ServerList servers_;
+  net::Failover servers_;
   const std::string token_;
   const Duration patience_;
   const std::atomic<bool>* is_stopped_;
