@@ -202,7 +202,11 @@ void HttpConnection::serve(const HttpRoute& route, HttpRequest request) {
   switch (route.id) {
     case RouteId::Health: return respond({200, "application/json", R"({"status":"ok"})", {}, false});
     case RouteId::Ready: return respond(ready_response(server_.owner_.why_not_ready()));
-    case RouteId::NodeReady: return respond(ready_response(server_.owner_.why_node_not_ready()));
+    case RouteId::NodeReady: {
+      const std::string_view page = std_text(request[http::field::origin]);
+      if (server_.is_named(page)) foreign_page_ = page;  // The SDK chooses its node by this response.
+      return respond(ready_response(server_.owner_.why_node_not_ready()));
+    }
     case RouteId::Diagnostics: return respond(diagnostics(request));
     case RouteId::Servers: {
       const auto& addresses = server_.config_.addresses;

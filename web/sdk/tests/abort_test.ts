@@ -7,7 +7,7 @@ import { test, type TestContext } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-import { ask } from '../src/net/servers.js';
+import { ask } from '../src/net/ask.js';
 
 const options = { timeout: 30_000 };
 setFlagsFromString('--expose-gc');

@@ -1,8 +1,8 @@
 // The requests that need neither a login nor a store.
 import { asError } from '../base/error.js';
-import { sendRequest } from '../net/http_request.js';
+import { postOnce, sendRequest } from '../net/http_request.js';
 import { tokenOf } from '../base/pasted.js';
-import { parseServers, post, Servers } from '../net/servers.js';
+import { parseServers, Servers } from '../net/servers.js';
 
 export interface ServerOptions {
   server?: string | string[];
@@ -28,7 +28,11 @@ type SettingsJson = Partial<Pick<ServerSettings, 'registration' | 'directory' | 
 };
 
 export async function serverSettings({ server }: ServerOptions): Promise<ServerSettings> {
-  const servers = new Servers(parseServers(server));
+  return settingsOf(new Servers(parseServers(server)));
+}
+
+/** @internal */
+export async function settingsOf(servers: Servers): Promise<ServerSettings> {
   const json = await sendRequest<SettingsJson>(servers, { method: 'GET', path: '/v1/settings' }).catch(
     (error: unknown): SettingsJson => {
       if (asError(error).code !== 'NOT_FOUND') throw error;
@@ -42,6 +46,6 @@ export async function serverSettings({ server }: ServerOptions): Promise<ServerS
 
 export async function resetPassword({ server, link, password }: ResetPasswordOptions): Promise<{ handle: string }> {
   const body = { token: tokenOf(link) ?? '', password };
-  const { handle } = await post(new Servers(parseServers(server)), '/v1/password-reset', body);
+  const { handle } = await postOnce(new Servers(parseServers(server)), '/v1/password-reset', body);
   return { handle: String(handle) };
 }

@@ -6,11 +6,12 @@ import { platform } from '#platform';
 import { fromHex, toHex } from '../base/bytes.js';
 import { Core } from '../device/core.js';
 import { asError, ChasquiError } from '../base/error.js';
-import { sendRequest } from '../net/http_request.js';
+import { postToAny, sendRequest } from '../net/http_request.js';
 import { normalizeTotp, tokenOf } from '../base/pasted.js';
 import type { Login, Store } from '../platform.js';
 import { Backoff } from '../net/retry.js';
-import { parseServers, post, Servers, UnreachableError } from '../net/servers.js';
+import { UnreachableError } from '../net/ask.js';
+import { parseServers, Servers } from '../net/servers.js';
 import { authorization } from '../files/uploads.js';
 
 export interface RegisterOptions {
@@ -86,7 +87,7 @@ export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, s
   const giveUp = new AbortController();
   let unreachable = 0;
   const attempts = new Backoff(loginRetryMs, giveUp.signal).run(() =>
-    post(servers, `/v1/${kind}`, body).catch((error: unknown) => {
+    postToAny(servers, `/v1/${kind}`, body).catch((error: unknown) => {
       if (error instanceof UnreachableError && ++unreachable === unreachableAttemptsMax) giveUp.abort();
       throw error;
     }),
@@ -149,7 +150,7 @@ export async function saveLogin(
   if (typeof user !== 'string' || !/^\d+$/.test(user) || typeof device !== 'number' || typeof handle !== 'string') {
     throw new ChasquiError(
       'INTERNAL',
-      `unexpected response from ${servers.current}: check that it is a Chasqui server`,
+      `unexpected response from ${servers.all.join(' or ')}: check that it is a Chasqui server`,
     );
   }
   const login = { servers: [...servers.all], handle, user, device, secret: toHex(secret), guestMode };

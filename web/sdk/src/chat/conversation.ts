@@ -292,7 +292,8 @@ export class Conversation extends ChatControls {
   }
   links(number: number): FileLinks {
     return {
-      link: (hash, direct = false) => this.host.ask('link', { conversation: this.id, seq: number, hash, direct }),
+      link: (hash, direct = false, failedUrl) =>
+        this.host.ask('link', { conversation: this.id, seq: number, hash, direct, failedUrl }),
       core: () => this.host.core,
     };
   }

@@ -1,7 +1,7 @@
 // Over 400 lines because all that can be asked of a device has its place here.
 //
 // An account's device at work, for whoever holds its store: client core, transport, names and files in one place.
-import { serverSettings } from '../accounts/anonymous_api.js';
+import { settingsOf } from '../accounts/anonymous_api.js';
 import { idBytes, isGroup, otherOf, toHex } from '../base/bytes.js';
 import { CallSteps } from '../calls/call_steps.js';
 import { applyToChatFacts, chatFactsOf, rewindChatFacts } from '../chat/chat_facts.js';
@@ -14,7 +14,7 @@ import { ErrorDetails_Reason, type GroupDescription } from '../gen/proto/client_
 import type { Happening, NamesAsked } from '../gen/web/core/web_pb.js';
 import { GroupStore } from '../groups/group_store.js';
 import { HttpApi } from '../net/http_api.js';
-import { sendRequest, type HttpRequest } from '../net/http_request.js';
+import { postOnce, postToAny, sendRequest, type HttpRequest } from '../net/http_request.js';
 import { Incoming } from './incoming.js';
 import { linkOfDevice, secretBytes } from '../accounts/login.js';
 import { Names } from '../people/names.js';
@@ -43,7 +43,7 @@ import { RefusalStore } from '../chat/refusal_store.js';
 import { search } from '../search/search.js';
 import { expectResponse, type RequestBody, type ResponseBody } from './requests.js';
 import { Backoff } from '../net/retry.js';
-import { parseServers, post } from '../net/servers.js';
+import { parseServers } from '../net/servers.js';
 import { Transport } from './transport.js';
 import { authorization, linkTo } from '../files/uploads.js';
 
@@ -325,7 +325,7 @@ export class Device implements Operations, Holder {
     const api = new HttpApi(this);
     if (kind === 'details') return api.me();
     if (kind === 'grants') return api.grants();
-    if (kind === 'server') return serverSettings({ server: this.#transport.servers.current });
+    if (kind === 'server') return settingsOf(this.#transport.servers);
     throw new ChasquiError('UNIMPLEMENTED', `the tab that holds the store does not know the fact "${key}": reload it`);
   }
   // Follows a request that may change the ways into the account. Even a failed one may have taken effect.
@@ -629,7 +629,7 @@ export class Device implements Operations, Holder {
     await this.#online();
   }
   async changePassword(to: Parameters<Operations['changePassword']>[0]): Promise<void> {
-    const change = post(this.#transport.servers, '/v1/password', {
+    const change = postOnce(this.#transport.servers, '/v1/password', {
       handle: this.#login.handle,
       password: to.password,
       new_password: to.newPassword,
@@ -640,10 +640,12 @@ export class Device implements Operations, Holder {
   }
   async deleteAccount({ password, isTrial, totp }: Parameters<Operations['deleteAccount']>[0]): Promise<void> {
     const by = { handle: this.#login.handle, password, is_trial: isTrial, totp: normalizeTotp(totp) };
-    await post(this.#transport.servers, '/v1/deletion', by);
+    await (isTrial ? postToAny : postOnce)(this.#transport.servers, '/v1/deletion', by);
   }
-  async link({ conversation, seq, hash, direct }: Parameters<Operations['link']>[0]): Promise<string> {
-    return linkTo(this.#transport.servers.current, this.#login, conversation, BigInt(seq), hash, direct);
+  async link({ conversation, seq, hash, direct, failedUrl }: Parameters<Operations['link']>[0]): Promise<string> {
+    const { http } = this.#transport.servers;
+    if (failedUrl) http.leave(new URL(failedUrl).origin);
+    return linkTo(http, this.#login, conversation, BigInt(seq), hash, direct);
   }
   async bring({ conversation, file }: { conversation: string; file: Blob }): Promise<Uint8Array> {
     await this.#online();

@@ -343,6 +343,12 @@ export interface Operations {
   deleteAccount(by: { password: string; isTrial: boolean; totp?: string }): Promise<void>;
   // For what no message names: a group's picture. Returns its hash.
   bring(file: { conversation: string; file: Blob }): Promise<Uint8Array>;
-  link(file: { conversation: string; seq: number; hash: Uint8Array; direct?: boolean }): Promise<string>;
+  link(file: {
+    conversation: string;
+    seq: number;
+    hash: Uint8Array;
+    direct?: boolean;
+    failedUrl?: string | undefined;
+  }): Promise<string>;
   logOut(): Promise<void>;
 }

@@ -302,7 +302,7 @@ export class Outgoing {
     signal: AbortSignal,
   ): Promise<Uint8Array> {
     const { transport, login } = this.#owner;
-    return this.#uploads.bring(transport.servers, login(), conversation, source, progress, signal);
+    return this.#uploads.bring(transport.servers.http, login(), conversation, source, progress, signal);
   }
   // Who has sent the original in this life does not know yet by what its files are found.
   async #copy(
@@ -313,7 +313,7 @@ export class Outgoing {
     const { transport, login } = this.#owner;
     const [from = '', seq = '', known = ''] = reference.slice(copied.length).split('/');
     const hash = known || toHex(await this.#hashOf(from, Number(seq), place));
-    await this.#uploads.copy(transport.servers.current, login(), conversation, `${from}/${seq}/${hash}`, signal);
+    await this.#uploads.copy(transport.servers.http, login(), conversation, `${from}/${seq}/${hash}`, signal);
     return Object.assign(attachment, { hash: fromHex(hash) });
   }
 

@@ -10,19 +10,20 @@ const directAnswerMs = 10_000;
 export const isDirect = (url: string): boolean => url.includes('X-Amz-Signature=');
 
 // Yields each byte once, in order. `link` returns a signed URL, and is called for every attempt because URLs expire.
-// Its argument is false once the object store has failed. If `sizeBytes` is known, a response that ends before it
-// counts as interrupted.
+// `direct` is false once the object store has failed, and `failedUrl` is the previous attempt's URL. If `sizeBytes` is
+// known, a response that ends before it counts as interrupted.
 export async function* download(
-  link: (direct: boolean) => Promise<string>,
+  link: (direct: boolean, failedUrl: string) => Promise<string>,
   sizeBytes?: number,
 ): AsyncGenerator<Uint8Array> {
   const backoff = new Backoff(transferRetryMs);
   let direct = true;
+  let failedUrl = '';
   for (let offset = 0; offset !== sizeBytes;) {
     const start = offset;
     let url = '';
     try {
-      url = await link(direct);
+      url = await link(direct, failedUrl);
       for await (const chunk of readFrom(url, offset)) {
         if (isDirect(url) && offset + chunk.length > (sizeBytes ?? Infinity)) throw interrupted('too many bytes');
         offset += chunk.length;
@@ -32,6 +33,7 @@ export async function* download(
       if (offset >= (sizeBytes ?? 0)) return;
       throw interrupted(`the response ended at byte ${String(offset)}`);
     } catch (error) {
+      failedUrl = url;
       if (!isDirect(url)) await backoff.wait(error);
       else if (offset === start) direct = false;
     }

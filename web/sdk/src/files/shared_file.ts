@@ -10,7 +10,7 @@ import { fileMethods } from '../signatures.js';
 
 export interface FileLinks {
   // An address at which the file can be had for ten minutes, or with `direct` for at least one.
-  link(hash: Uint8Array, direct?: boolean): Promise<string>;
+  link(hash: Uint8Array, direct?: boolean, failedUrl?: string): Promise<string>;
   core(): Core;
 }
 
@@ -57,8 +57,8 @@ export class SharedFile {
     let at = 0;
     let digest: Uint8Array | undefined;
     const urls = new Set<boolean>(); // whether each was direct
-    const link = async (direct: boolean): Promise<string> => {
-      const url = await this.#link(direct && !this.#distrustsStore);
+    const link = async (direct: boolean, failedUrl: string): Promise<string> => {
+      const url = await this.#link(direct && !this.#distrustsStore, failedUrl);
       urls.add(isDirect(url));
       return url;
     };
@@ -96,8 +96,8 @@ export class SharedFile {
     return all;
   }
 
-  #link(direct = false): Promise<string> {
-    if (this.#hash.length > 0) return this.#links.link(this.#hash, direct);
+  #link(direct = false, failedUrl?: string): Promise<string> {
+    if (this.#hash.length > 0) return this.#links.link(this.#hash, direct, failedUrl);
     const message = `${this.name} is not uploaded: await message.until("accepted"), and read message.files again`;
     return Promise.reject(new ChasquiError('FAILED_PRECONDITION', message));
   }

@@ -10,7 +10,8 @@ import { msForBytes, putDirectly, type Target } from './direct_upload.js';
 import { ChasquiError, PendingError, problemOf } from '../base/error.js';
 import type { FileSource, Login, Store } from '../platform.js';
 import { Backoff, delayMs, transferRetryMs } from '../net/retry.js';
-import { ask, jsonOf, type Servers, UnreachableError } from '../net/servers.js';
+import { jsonOf, UnreachableError } from '../net/ask.js';
+import type { Failover } from '../net/failover.js';
 
 const restartsMax = 6; // per file, after the server has lost its upload
 const answerMs = 60_000; // a majority of replicas may have to take it first
@@ -38,7 +39,7 @@ async function hashOf(core: Core, source: FileSource, signal: AbortSignal): Prom
 
 // One attempt to upload a file to one server.
 interface Attempt {
-  key: string; // identifies the server, the conversation and the file
+  key: string; // identifies the conversation and the file
   conversation: Uint8Array;
   source: FileSource;
   hash: Uint8Array;
@@ -101,19 +102,20 @@ export class Uploads {
   }
 
   // What that message names, "CONVERSATION/SEQ/HASH", without its bytes.
-  async copy(server: string, login: Login, conversation: Uint8Array, file: string, signal: AbortSignal): Promise<void> {
+  async copy(http: Failover, login: Login, conversation: Uint8Array, file: string, signal: AbortSignal): Promise<void> {
     const metadata = `conversation ${base64(toHex(conversation))},copy ${base64(file)},${poll}`;
     const headers = { Authorization: authorization(login), 'Tus-Resumable': '1.0.0', 'Upload-Metadata': metadata };
+    const server = await http.choose();
     // This only waits for a pending copy. After a failure, the client core requests the file again.
     await new Backoff(0, signal).run(async () => {
-      const response = await ask(server, '/v1/uploads', { method: 'POST', headers, signal }, answerMs);
+      const response = await http.ask(server, '/v1/uploads', { method: 'POST', headers, signal }, answerMs);
       if (response.status !== 204) throw await problemOf(response);
     });
   }
 
-  // Uploads the file and returns its hash. Each attempt goes to the server that the session currently uses.
+  // Uploads the file and returns its hash. Any node can continue an upload, by relaying it to the node that holds it.
   async bring(
-    servers: Servers,
+    http: Failover,
     login: Login,
     conversation: Uint8Array,
     source: FileSource,
@@ -126,10 +128,10 @@ export class Uploads {
     const backoff = new Backoff(transferRetryMs, signal);
     this.#chunkSize.startFile();
     return backoff.run(async () => {
-      const server = servers.current;
-      const key = `${server} ${toHex(conversation)}/${toHex(hash)}`;
+      const server = await http.choose();
+      const key = `${toHex(conversation)}/${toHex(hash)}`;
       const request: Attempt['request'] = (path, init, timeoutMs = answerMs) =>
-        ask(server, path, { ...init, headers: { ...headers, ...init.headers }, signal }, timeoutMs);
+        http.ask(server, path, { ...init, headers: { ...headers, ...init.headers }, signal }, timeoutMs);
       const response = await this.#resume({ key, conversation, source, hash, progress, backoff, signal, request });
       this.#restarts.delete(key);
       if (response.headers.get('Chasqui-Blob') !== toHex(hash)) throw modified();
@@ -240,7 +242,9 @@ export class Uploads {
       this.#begun = new Map();
       try {
         const text = await this.#store.note('uploads');
-        this.#begun = new Map(Object.entries(JSON.parse(text ?? '{}') as Record<string, string>));
+        const stored = Object.entries(JSON.parse(text ?? '{}') as Record<string, string>);
+        // The keys of version 0.2.0 begin with a server's URL.
+        this.#begun = new Map(stored.map(([name, path]) => [name.replace(/^\S+ /, ''), path]));
       } catch {
         // lost: they begin anew
       }
@@ -262,7 +266,7 @@ export class Uploads {
 // An address at which the file can be had for ten minutes, also by who can send no token: a <video>, another tab.
 // With `direct`, it may instead be the object store's, which lasts one minute.
 export async function linkTo(
-  server: string,
+  http: Failover,
   login: Login,
   conversation: string,
   seq: bigint,
@@ -271,7 +275,8 @@ export async function linkTo(
 ): Promise<string> {
   const path = `/v1/files/${toHex(idBytes(conversation))}/${String(seq)}/${toHex(hash)}`;
   const headers = { Authorization: authorization(login) };
-  const response = await ask(server, direct ? `${path}?direct=1` : path, { method: 'POST', headers }, answerMs);
+  const server = await http.choose();
+  const response = await http.ask(server, direct ? `${path}?direct=1` : path, { method: 'POST', headers }, answerMs);
   if (response.status !== 201) throw await problemOf(response);
   const links = (await jsonOf(server, response)) as Links;
   return links.direct?.url ?? server + (links.url ?? '');

@@ -76,7 +76,7 @@ export class Group extends Conversation {
     if (!pictureId(hash)) return new Uint8Array();
     const chunks: Uint8Array<ArrayBuffer>[] = [];
     let sizeBytes = 0;
-    for await (const chunk of download(() => this.host.ask('link', { conversation: this.id, seq: 0, hash }))) {
+    for await (const chunk of download((_direct, failedUrl) => this.links(0).link(hash, false, failedUrl))) {
       sizeBytes += chunk.length;
       if (sizeBytes > pictureBytesMax)
         throw new ChasquiError('OUT_OF_RANGE', 'the group picture exceeds 16 MiB: set a smaller one');

@@ -6,7 +6,8 @@ import { Core } from '../device/core.js';
 import { ChasquiError } from '../base/error.js';
 import { deviceFields, previousLogin, saveLogin, secretBytes, type DeviceOptions } from '../accounts/login.js';
 import type { Store } from '../platform.js';
-import { parseServers, post, Servers } from '../net/servers.js';
+import { postOnce, postToAny } from '../net/http_request.js';
+import { parseServers, Servers } from '../net/servers.js';
 
 export interface StartSsoOptions extends ServerOptions {
   port?: number; // The browser returns to http://127.0.0.1:PORT/ instead of the server's web client.
@@ -61,7 +62,12 @@ export async function startSso({ server, port }: StartSsoOptions): Promise<SsoAt
   const servers = parseServers(server);
   const { state, verifier, challenge } = await newChallenge();
   const origin = port === undefined ? servers[0] : undefined;
-  const { url } = await post(new Servers(servers), '/v1/sso/start', { code_challenge: challenge, state, port, origin });
+  const { url } = await postToAny(new Servers(servers), '/v1/sso/start', {
+    code_challenge: challenge,
+    state,
+    port,
+    origin,
+  });
   return { url: providerUrl(url), state, verifier, servers, origin };
 }
 
@@ -90,6 +96,6 @@ export async function logInBySso(options: SsoLoginOptions, store: Store): Promis
   const servers = new Servers(parseServers(options.attempt.servers));
   const secret = platform.random(secretBytes);
   const device = deviceFields(options, await Core.load(await platform.module()), secret);
-  const response = await post(servers, '/v1/sso/login', { ...device, code, code_verifier: verifier, origin });
+  const response = await postOnce(servers, '/v1/sso/login', { ...device, code, code_verifier: verifier, origin });
   await saveLogin(store, response, { servers, secret, previous, skipsHistory: options.skipHistory });
 }

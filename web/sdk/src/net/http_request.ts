@@ -1,7 +1,8 @@
-// Sends one JSON request to the HTTP API. Only a request that is safe to repeat is retried or fails over.
+// Sends one JSON request to the HTTP API. Only a request that is safe to repeat is retried.
 import { problemOf } from '../base/error.js';
+import { jsonOf } from './ask.js';
 import { Backoff } from './retry.js';
-import { ask, jsonOf, Servers } from './servers.js';
+import type { Servers } from './servers.js';
 
 export const httpMethods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
 
@@ -16,6 +17,7 @@ export interface HttpRequest extends CallOptions {
 }
 
 const responseMsMax = 30_000;
+const turnMsMax = 10_000;
 const retryMsMax = 10_000;
 
 // Resolves with the response's JSON, or with undefined for 204.
@@ -34,14 +36,33 @@ export async function sendRequest<Result>(
     ...(idempotencyKey && { 'Idempotency-Key': idempotencyKey }),
   };
   const init = { method, headers, body: JSON.stringify(body) };
-  // A copy, because a failure here must not move the WebSocket to another server.
-  const candidates = new Servers([...new Set([servers.current, ...servers.all])]);
-  const attempt = async (): Promise<Result> => {
-    const server = candidates.current;
-    candidates.next();
-    const response = await ask(server, target.pathname + target.search, init, responseMsMax);
+  const attempt = async (server: string): Promise<Result> => {
+    const response = await servers.http.ask(server, target.pathname + target.search, init, responseMsMax);
     if (!response.ok) throw await problemOf(response);
     return (response.status === 204 ? undefined : await jsonOf(server, response)) as Result;
   };
-  return method === 'GET' || idempotencyKey ? new Backoff(retryMsMax).run(attempt) : attempt();
+  if (method !== 'GET' && !idempotencyKey) return attempt(await servers.http.chooseForOneAttempt());
+  return new Backoff(retryMsMax).run(async () => attempt(await servers.http.choose()));
+}
+
+// For a request that uses up its password, code or link. After a lost response, a repetition would be refused.
+export function postOnce(servers: Servers, path: string, body: object): Promise<Record<string, unknown>> {
+  return sendRequest(servers, { method: 'POST', path, body });
+}
+
+// For a request that is safe to repeat. Makes up to one attempt per server, without pauses.
+export async function postToAny(servers: Servers, path: string, body: object): Promise<Record<string, unknown>> {
+  const init = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
+  let failure: unknown;
+  for (const server of new Set([await servers.http.choose(), ...servers.all])) {
+    try {
+      const response = await servers.http.ask(server, path, init, turnMsMax);
+      if (response.ok) return await jsonOf(server, response);
+      failure = await problemOf(response);
+      if (response.status < 500) break;
+    } catch (error) {
+      failure = error;
+    }
+  }
+  throw failure;
 }

@@ -2,7 +2,7 @@
 //
 // Node.js sees the server's 426. Browsers hide the response to a handshake, so there the evidence is indirect: several
 // handshakes in a row fail while the server reports over HTTP that it is ready.
-import { ask } from './servers.js';
+import { ask } from './ask.js';
 
 const failuresMin = 3;
 const probeMs = 10_000;
@@ -31,7 +31,7 @@ export class UpgradeCheck {
   // Records a closed connection (see SocketListener.closed). Returns whether the diagnosis has changed.
   async onClosed(server: string, isUpgradeDropped: boolean | undefined): Promise<boolean> {
     if (isUpgradeDropped === undefined) {
-      // The readiness route sends no CORS headers, so a page can probe only its own origin.
+      // The readiness route of older servers sends no CORS headers, so a page probes only its own origin.
       if (this.#probe || (typeof location !== 'undefined' && location.origin !== server)) return false;
       const probe = (this.#probe = isReady(server));
       const wasReady = await probe;
