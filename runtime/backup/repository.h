@@ -26,6 +26,7 @@ class Repository {
  public:
   Repository(std::shared_ptr<Destination> destination, Key key) : destination_(std::move(destination)), key_(key) {}
   static absl::StatusOr<Repository> open(const Location& location);
+  [[nodiscard]] const Key& encryption_key() const { return key_; }
 
   // These are for the root.
   [[nodiscard]] absl::StatusOr<std::vector<std::string>> histories() const { return list("histories/"); }

@@ -74,9 +74,6 @@ peer::NodeReport make_own_report(const Config& config, const TlsContext* tls, co
   report.set_version(build_version());
   report.set_commit(build_commit());
   report_settings(config, report);
-  if (!config.calls_turn_secret.empty())
-    report.set_turn_secret_tag(
-        std::string(view(blake2b_256("chasqui turn secret ", config.calls_turn_secret)).substr(0, 2)));
   if (tls != nullptr) report_certificate("client", tls->expires_s(), report);
   if (peer_tls != nullptr) {
     report_certificate("peer", peer_tls->expires_s(), report);

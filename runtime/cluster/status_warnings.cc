@@ -31,20 +31,6 @@ constexpr auto certificate_kinds = std::to_array<CertificateKind>({
      "Nodes cannot reconnect to each other under an expired CA. Replace it"},
 });
 
-void add_turn_secret_warning(const NodeReports& reports, ProcessId self, StatusWarnings& warnings) {
-  const std::string& own = reports.at(self)->turn_secret_tag();
-  std::vector<std::uint64_t> differing;
-  for (const auto& [process, report] : reports) {
-    if (!report->turn_secret_tag().empty() && report->turn_secret_tag() != own) differing.push_back(process.value());
-  }
-  if (own.empty() || differing.empty()) return;
-  warnings.push_back({setting_differs_code, "calls.turn_secret_file", differing,
-                      absl::StrCat("The secret in calls.turn_secret_file on node ", self.value(),
-                                   " differs from that on ", number_list("node", differing),
-                                   ", so the relay may refuse some calls. Copy the relay's secret to all nodes, and "
-                                   "restart each changed node.")});
-}
-
 }  // namespace
 
 void add_certificate_warnings(const NodeReports& reports, WallTime now, StatusWarnings& warnings) {
@@ -70,7 +56,6 @@ void add_certificate_warnings(const NodeReports& reports, WallTime now, StatusWa
 }
 
 void add_setting_warnings(const NodeReports& reports, ProcessId self, StatusWarnings& warnings) {
-  add_turn_secret_warning(reports, self, warnings);
   for (const peer::NodeReport::Setting& own : reports.at(self)->settings()) {
     std::map<std::string, std::vector<std::uint64_t>> nodes_by_value;
     std::vector<std::uint64_t> differing;

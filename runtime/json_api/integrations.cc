@@ -151,6 +151,7 @@ absl::StatusOr<std::unique_ptr<Integrations>> Integrations::open(const Config& c
 
 Integrations::Integrations(const Config& config, outbound::SenderConfig sender, outbound::OidcConfig oidc)
     : sender_(std::move(sender)),
+      oidc_client_secret_(oidc.client_secret),
       oidc_(std::move(oidc), sender_),
       push_(sender_, configured_push_contact(config), config.http_public),
       previewer_({config.link_previews_allow, config.outbound_ca, config.outbound_proxy},

@@ -42,11 +42,13 @@ class Integrations {
   void set_cluster_hosts(const std::vector<std::string>& host_ports);
 
   [[nodiscard]] boost::json::object push_attempts() const { return push_.attempts(); }
+  [[nodiscard]] const std::string& oidc_client_secret() const { return oidc_client_secret_; }
 
  private:
   void sign_on(const api::ExternalRequest& work, const Done& done);
 
   outbound::HttpSender sender_;
+  const std::string oidc_client_secret_;
   outbound::OidcClient oidc_;
   PushSender push_;
   LinkPreviewer previewer_;

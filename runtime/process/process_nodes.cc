@@ -46,6 +46,7 @@ absl::Status ProcessNodes::open() {
   if (unlink((config_.data_dir + "/" + restored_file).c_str()) == 0)
     CHASQUI_TRY(storage::sync_directory(config_.data_dir));
   CHASQUI_ASSIGN(binding, backup::update_binding(config_));
+  CHASQUI_TRY(collect_secrets());
   CHASQUI_TRY(open_stores());
   if (absl::Status status = take_welcome(); !status.ok()) {
     return status;

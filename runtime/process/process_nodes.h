@@ -29,6 +29,7 @@
 #include "runtime/cluster/peer_exchange.h"
 #include "runtime/cluster/peer_memory.h"
 #include "runtime/cluster/performance_report.h"
+#include "runtime/cluster/shared_secrets.h"
 #include "runtime/cluster/status_warnings.h"
 #include "runtime/config/cluster_plan.h"
 #include "runtime/config/config.h"
@@ -129,6 +130,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   void on_peer_shards(ShardCount shards);  // restarts the process if its provisional stores have another count
 
   // process_warnings.cc
+  [[nodiscard]] absl::Status collect_secrets();
   void update_report();  // after a change of the certificates or the cluster map
   void log_warnings();   // repeats itself
   void measure_cells();  // repeats itself
@@ -163,6 +165,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   std::shared_ptr<TlsContext> tls_;
   std::shared_ptr<PeerTls> peer_tls_;
   peer::NodeReport report_;
+  SharedSecrets secrets_;
   WarningLog warning_log_;
   CellLoadMeter cell_load_;
   PerformanceMeter performance_;

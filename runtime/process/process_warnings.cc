@@ -9,7 +9,9 @@
 #include "core/base/text.h"
 #include "net/clock.h"
 #include "net/tls/certificate_files.h"
+#include "runtime/backup/binding.h"
 #include "runtime/base/logging.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/cluster/bucket_warnings.h"
 #include "runtime/cluster/own_report.h"
 #include "runtime/process/process_nodes.h"
@@ -45,6 +47,16 @@ void ProcessNodes::on_reload() {
   update_report();
 }
 
+// S3 credentials and TLS keys are absent, because each node may have its own.
+absl::Status ProcessNodes::collect_secrets() {
+  secrets_.add("calls.turn_secret_file", config_.calls_turn_secret);
+  if (!config_.oidc_issuer.empty()) secrets_.add("oidc.client_secret_file", integrations_->oidc_client_secret());
+  if (config_.backup_destination.empty()) return absl::OkStatus();
+  CHASQUI_ASSIGN(root, backup::Repository::open(backup::location_of(config_)));
+  if (const backup::Key& key = root.encryption_key()) secrets_.add("backup.key_file", view(*key));
+  return absl::OkStatus();
+}
+
 void ProcessNodes::update_report() {
   // A node that has joined needs the CA only while a founder with a certificate remains in the cluster.
   const auto has_certificate = [](const PeerProcess& other) { return !other.is_removed && other.key.empty(); };
@@ -53,6 +65,7 @@ void ProcessNodes::update_report() {
   cell_load_.add_to(report_);
   *report_.mutable_performance() = performance_.report();
   if (bucket_monitor_) *report_.mutable_object_store() = bucket_monitor_->report();
+  secrets_.add_to(report_);
   report_.set_identity(identity_->get().SerializeAsString());
   if (exchange_) exchange_->links().set_report(report_);
 }
@@ -80,6 +93,7 @@ StatusWarnings ProcessNodes::warnings() const {
   add_certificate_warnings(reports, now().wall, all);
   add_bucket_warnings(reports, all);
   add_setting_warnings(reports, plan_.process, all);
+  secrets_.add_warnings(reports, plan_.process, all);
   backup_.add_warnings(all);
   return all;
 }
@@ -118,7 +132,9 @@ void ProcessNodes::add_warning_stats(boost::json::object& stats) const {
   boost::json::object differences;
   for (const StatusWarning& warning : warnings()) {
     if (warning.code != setting_differs_code) continue;
-    boost::json::object& others = differences[warning.subject].emplace_object();
+    // A secret has two warnings if one node lacks it and another has a different one.
+    boost::json::object& others =
+        differences.emplace(warning.subject, boost::json::object()).first->value().as_object();
     for (const std::uint64_t node : warning.nodes) others[absl::StrCat(node)] = 1;
   }
   stats["setting_differs"] = std::move(differences);

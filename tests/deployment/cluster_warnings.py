@@ -309,23 +309,35 @@ def grown_server(deploy: Deploy) -> None:
 
 
 @scenario
-def turn_secrets(deploy: Deploy) -> None:
+def shared_secrets(deploy: Deploy) -> None:
+    keys = ["backup.key_file", "calls.turn_secret_file", "oidc.client_secret_file"]
     with deploy() as site:
-        for node in (1, 2):
-            secret = site.root / f"secret-{node}"
-            secret.touch(0o600)
-            secret.write_text(f"the-secret-of-the-relay-{node}")
-            site.settings[node] = f'[calls]\nturn_urls = ["turn:127.0.0.1:3478"]\nturn_secret_file = "{secret}"'
+        os.mkdir("backups")
+        for node in (1, 2, 3):
+            (site.root / f"secret-{node}").write_text(f"the-secret-that-all-nodes-should-have-{node}")
+            site.settings[node] = f"""
+                [backup]\ndestination = "backups"\nkey_file = "secret-{node}"
+                [calls]\nturn_urls = ["turn:{site.host}:3478"]\nturn_secret_file = "secret-{node}"
+                [http]\npublic = ["{site.url()}"]
+                [oidc]\nissuer = "https://{site.host}"\nclient_id = "chat"\nclient_secret_file = "secret-{node}"
+            """
         site.start_and_register()
-        token = json.loads(site.cluster(1, "invite", "--address", site.peer_address(1), "--json").stdout)["token"]
-        site.cluster(2, "join", site.peer_address(1), token, "--address", site.peer_address(2))
-        site.start(2)
-        wait_for("node 1 warns", lambda: site.warnings(1) == [("setting_differs", "calls.turn_secret_file", [2])])
-        assert "the-secret" not in site.cluster(1, "status").stderr + site.log(1)
+        site.grow(2)
+        for node, other in ((1, 2), (2, 1)):
+            wait_for(f"node {node} warns", lambda: site.warnings(node) == [("setting_differs", key, [other]) for key in keys])
+            wait_for(f"node {node} logs it", lambda: site.log(node).count("The secret in") == len(keys))
+            shown = json.dumps([site.admin(node, "cluster"), site.admin(node, "stats")]) + site.log(node)
+            assert not re.findall(r"the-secret|[0-9a-f]{64}|[\w+/]{43}=", shown)
 
-        (site.root / "secret-2").write_text("the-secret-of-the-relay-1\n")
-        site.restart(2)
-        wait_for("the warning has ended", lambda: site.is_connected(1, 2) and site.warnings(1) == [])
+        site.settings[3] = site.settings[1].replace('client_secret_file = "secret-1"', "")
+        site.grow(3)
+        series = {f'key="{key}",peer="2"' for key in keys} | {'key="oidc.client_secret_file",peer="3"'}
+        wait_for("the metric has both kinds of difference", lambda: set(site.metric(1, "chasqui_setting_differs")) == series)
+
+        (site.root / "secret-2").write_text("\ufeffthe-secret-that-all-nodes-should-have-1\r\n")
+        site.settings[3] = site.settings[1]
+        site.restart(2, 3)
+        wait_for("the warnings have ended", lambda: site.is_connected(1, 3) and site.warnings(1) == [])
 
 
 @scenario
