@@ -13,11 +13,15 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/format/outcome.h"
 #include "cli/format/printable.h"
+#include "cli/terminal/prompts.h"
 #include "core/base/text.h"
 #include "core/wire/cells.h"
+#include "net/peer/cluster_certificates.h"
 #include "net/peer/joining.h"
+#include "net/peer/node_report.h"
 #include "proto/state.pb.h"
 
 namespace chasqui::cli {
@@ -46,16 +50,17 @@ absl::Status make_empty(const std::string& directory) {
 absl::Status give_to_owner(const std::string& directory) {
   struct stat info{};
   if (::geteuid() != 0 || ::stat(directory.c_str(), &info) != 0) return absl::OkStatus();
-  for (const char* name : {"/peer.key", "/peer.pem", "/MEMBER"}) {
-    if (::lchown((directory + name).c_str(), info.st_uid, info.st_gid) == 0) continue;
-    return absl::FailedPreconditionError(absl::StrCat("cannot change the owner of ", directory, name,
+  for (const char* name : {"peer.key", "peer.pem", "MEMBER", shared_settings_file}) {
+    if (::lchown((directory + "/" + name).c_str(), info.st_uid, info.st_gid) == 0 || errno == ENOENT) continue;
+    return absl::FailedPreconditionError(absl::StrCat("cannot change the owner of ", directory, "/", name,
                                                       " to the directory's owner: ", std::strerror(errno)));
   }
   return absl::OkStatus();
 }
 
 // Its key stays in the directory, so whoever was admitted and has not heard so is again who it was.
-absl::StatusOr<Admission> ask_until_answered(const Options& options, const PeerEndpoint& node, const JoinWord& word) {
+absl::StatusOr<Admission> ask_until_answered(const Options& options, const PeerEndpoint& node, const JoinWord& word,
+                                             bool needs_existing_region) {
   const auto own = own_peer_tls(options.data_directory, {});
   if (!own.ok()) return own.status();
   peer::Join join;
@@ -63,6 +68,10 @@ absl::StatusOr<Admission> ask_until_answered(const Options& options, const PeerE
   join.set_zone(options.zone);
   join.set_region(options.region);
   join.set_nodes(options.threads);
+  peer::JoinExtension extension;
+  extension.set_wants_settings(true);
+  extension.set_needs_existing_region(needs_existing_region);
+  add_extension(extension, join);
   (void)std::signal(SIGPIPE, SIG_IGN);
   int silent = 0;
   for (int tries = 1;; ++tries) {
@@ -78,7 +87,21 @@ absl::StatusOr<Admission> ask_until_answered(const Options& options, const PeerE
   }
 }
 
-// Returns the instructions for configuring the new node, or an empty string if the defaults will do.
+// A misspelt --region would create a region, so a person is asked first.
+absl::StatusOr<Admission> obtain_admission(const Options& options, const PeerEndpoint& node, const JoinWord& word) {
+  const bool can_ask = !options.admin.is_confirmed && !options.json && is_interactive() && ::isatty(STDOUT_FILENO) == 1;
+  absl::StatusOr<Admission> admission = ask_until_answered(options, node, word, can_ask);
+  if (!admission.ok() || admission->extension.existing_regions().empty()) return admission;
+  if (!ask_yes_or_no(absl::StrCat("This cluster has no region \"", options.region,
+                                  "\", only: ", absl::StrJoin(admission->extension.existing_regions(), ", "),
+                                  ". A node's region cannot change. Create the region?"))) {
+    return absl::FailedPreconditionError("this node has not joined: use the same token with the correct --region");
+  }
+  return ask_until_answered(options, node, word, false);
+}
+
+// Returns the instructions for configuring the new node if the inviting node is too old to send its settings as a file.
+// They are empty if the defaults will do.
 std::string needed_settings(const std::optional<peer::NodeReport>& report) {
   if (!report) {
     return "warning: the inviting node runs an older version that does not report its settings. Before you start this "
@@ -102,6 +125,28 @@ std::string needed_settings(const std::optional<peer::NodeReport>& report) {
                       "Also copy any credentials and key files that these sections name on the inviting node.\n");
 }
 
+void report_inherited_settings(const std::string& directory, const Admission& admission, boost::json::object& joined) {
+  if (admission.extension.shared_settings().empty()) {
+    std::fputs(needed_settings(admission.report).c_str(), stderr);
+    return;
+  }
+  const std::string path = std::filesystem::path(directory) / shared_settings_file;
+  std::string message = absl::StrCat("The cluster's shared settings are in ", path, ", which chasquid reads.\n");
+  boost::json::array missing;
+  for (const std::string& key : admission.extension.uncopied_keys()) {
+    if (missing.empty()) {
+      message +=
+          "Secrets, paths and local settings were not copied. Before you start this node, set these keys in its "
+          "own configuration, and copy the files that they name on the inviting node:\n";
+    }
+    absl::StrAppend(&message, "  ", printable(key), "\n");
+    missing.emplace_back(key);
+  }
+  std::fputs(message.c_str(), stderr);
+  joined["settings_file"] = path;
+  joined["missing_settings"] = std::move(missing);
+}
+
 }  // namespace
 
 absl::StatusOr<boost::json::object> join_cluster(const Options& options) {
@@ -121,7 +166,7 @@ absl::StatusOr<boost::json::object> join_cluster(const Options& options) {
         "cluster invite`");
   }
   if (absl::Status status = make_empty(options.data_directory); !status.ok()) return status;
-  const absl::StatusOr<Admission> admission = ask_until_answered(options, *node, *word);
+  const absl::StatusOr<Admission> admission = obtain_admission(options, *node, *word);
   if (!admission.ok()) return admission.status();
   const peer::Welcome& welcome = admission->welcome;
   state::ClusterMap map;
@@ -134,10 +179,13 @@ absl::StatusOr<boost::json::object> join_cluster(const Options& options) {
         options.region, ": upgrade the inviting node if it runs an older version, run `chasqui cluster drain ",
         welcome.process(), "` and `remove`, and join again with an empty data directory"));
   }
-  absl::Status status = write_member(options.data_directory, welcome);
+  // MEMBER is written last, so that an interrupted join can be repeated.
+  const std::string& settings = admission->extension.shared_settings();
+  absl::Status status;
+  if (!settings.empty()) status = write_private_file(options.data_directory, shared_settings_file, settings);
+  if (status.ok()) status = write_member(options.data_directory, welcome);
   if (status.ok()) status = give_to_owner(options.data_directory);
   if (!status.ok()) return status;
-  std::fputs(needed_settings(admission->report).c_str(), stderr);
   std::uint64_t nodes = 0;
   std::uint64_t processes = 0;
   for (const state::Process& process : map.processes()) {
@@ -150,6 +198,7 @@ absl::StatusOr<boost::json::object> join_cluster(const Options& options) {
                              {"nodes", nodes}, {"threads", welcome.nodes()},   {"shards", cells.shard_count()}};
   if (own != map.processes().end() && std::ranges::count(cells.all(), own->region(), &state::Cell::region) == 0)
     joined["needs_cell"] = true;
+  report_inherited_settings(options.data_directory, *admission, joined);
   return joined;
 }
 

@@ -76,6 +76,10 @@ void add_threads_option(CLI::App& app, Options& options) {
       ->check(CLI::Range(1, 64));
 }
 
+void add_new_region_option(CLI::App& app, Options& options) {
+  app.add_flag("-y,--yes", options.admin.is_confirmed, "Do not ask for confirmation if --region names a new region");
+}
+
 void add_certificate_options(CLI::App& app, Options& options) {
   app.add_option("--cluster", options.cluster, "Cluster name for the certificates; must match cluster.id")
       ->type_name("NAME");
@@ -106,11 +110,12 @@ std::vector<ClusterAction> membership_actions() {
       {.name = "join",
        .summary = "Add this machine to a cluster with a join token",
        .details = "Run this on the new machine with an empty data directory, then start chasquid.\n"
+                  "It copies the cluster's shared settings, and lists the secrets and paths that you must add.\n"
                   "--address is required. Pass --zone if the cluster uses zones, and --region to name its region.",
        .example = "10.0.0.1:7477 TOKEN --address 10.0.0.2:7477",
        .operands = {{"ADDRESS", "Address of an existing node, printed by `chasqui cluster invite`"},
                     {"TOKEN", "Join token printed by `chasqui cluster invite`"}},
-       .options = {add_data_dir_option, add_peer_options, add_threads_option}},
+       .options = {add_data_dir_option, add_peer_options, add_threads_option, add_new_region_option}},
       {.name = "drain",
        .summary = "Move all of a node's replicas to other nodes",
        .details = "The node erases each replica only after its replacement has become a voter.\n"

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "net/peer/checked_message.h"
 #include "net/peer/cluster_certificates.h"
+#include "net/peer/node_report.h"
 #include "net/peer/peer_dial.h"
 #include "net/peer/peer_link.h"
 
@@ -66,7 +67,10 @@ class Asking final : private PeerLinkOwner {
     link.say(frame_.SerializeAsString());
   }
   void on_link_joining(PeerLink& /*link*/, const peer::PeerFrame& frame) override {
-    frame.has_welcome() ? end(Admission{frame.welcome(), report_in(frame)}) : end(no_node());
+    if (!frame.has_welcome()) return end(no_node());
+    Admission admission{frame.welcome(), report_in(frame), extension_of<peer::WelcomeExtension>(frame.welcome())};
+    admission.welcome.DiscardUnknownFields();
+    end(std::move(admission));
   }
   void on_link_end(PeerLink& /*link*/, const absl::Status& why, const peer::PeerClosing& closing) override {
     if (closing.reason() == peer::PeerClosing::REFUSED) return end(absl::FailedPreconditionError(closing.why()));

@@ -3,6 +3,7 @@
 //
 //   DIR/peer.key DIR/peer.pem   its key, and a certificate that it has signed itself: peers go by the key alone
 //   DIR/MEMBER                  a peer.Welcome, and its CRC32C
+//   DIR/shared-settings.toml    the settings of the inviting node (runtime/config/shared_settings.h)
 #pragma once
 
 #include <memory>
@@ -17,6 +18,8 @@
 #include "proto/peer.pb.h"
 
 namespace chasqui {
+
+inline constexpr const char* shared_settings_file = "shared-settings.toml";
 
 struct JoinWord {
   static constexpr std::size_t part_bytes = 16;
@@ -38,6 +41,7 @@ struct JoinWord {
 struct Admission {
   peer::Welcome welcome;
   std::optional<peer::NodeReport> report;  // of the inviting node; older versions send none
+  peer::WelcomeExtension extension;
 };
 
 // One try, of a few seconds at most. Aborted: the cluster cannot take anybody in just now. Unavailable: nobody answers

@@ -23,6 +23,7 @@
 #include "runtime/admin/admin.h"
 #include "runtime/backup/binding.h"
 #include "runtime/base/logging.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/chasquid/huge_pages.h"
 #include "runtime/cluster/own_report.h"
 #include "runtime/cluster/status_warnings.h"
@@ -34,6 +35,7 @@
 #include "runtime/config/config_reference.h"
 #include "runtime/config/config_text.h"
 #include "runtime/config/limits_text.h"
+#include "runtime/config/shared_settings.h"
 #include "runtime/json_api/integrations.h"
 #include "runtime/media/bucket_probe.h"
 #include "runtime/media/s3/open_object_store.h"
@@ -72,6 +74,7 @@ constexpr const char* exit_codes_help =
 struct Options {
   std::string config_file;
   bool is_config_empty = false;  // one was named, and nothing is in it
+  std::string inherited_file;    // the path of shared-settings.toml, if it was read
   std::optional<std::string> data_dir;
   std::optional<std::string> listen;
   std::optional<std::string> limits;
@@ -91,32 +94,33 @@ int refuse(int code, const absl::Status& status) {
   return code;
 }
 
+// Applies the file's `content`, the environment and the flags to `defaults`.
+absl::StatusOr<Config> resolve(const Options& options, const ConfigEnvironment& environment, const std::string& content,
+                               const Config& defaults) {
+  CHASQUI_ASSIGN(config, parse_config(content, options.config_file.empty() ? "chasquid.toml" : options.config_file,
+                                      options.limits ? options.limits : environment.limits_profile(), defaults));
+  CHASQUI_TRY(environment.apply(config));
+  config.data_dir = options.data_dir.value_or(config.data_dir);
+  config.listen = options.listen.value_or(config.listen);
+  config.insecure = config.insecure || options.insecure;
+  config.allow_root = config.allow_root || options.allow_root;
+  CHASQUI_TRY(environment.normalize(config));
+  return config;
+}
+
 absl::StatusOr<Config> load(Options& options, const ConfigEnvironment& environment) {
   const std::string& file = options.config_file;
-  absl::StatusOr<std::string> content = file.empty() ? std::string() : read_config_file(file);
-  if (!content.ok()) {
-    return content.status();
+  CHASQUI_ASSIGN(content, file.empty() ? std::string() : read_config_file(file));
+  options.is_config_empty = options.is_config_empty || (!file.empty() && absl::StripAsciiWhitespace(content).empty());
+  CHASQUI_ASSIGN(defaults, environment.defaults());
+  CHASQUI_ASSIGN(config, resolve(options, environment, content, defaults));
+  if (const std::string path = config.data_dir + "/" + shared_settings_file; ::access(path.c_str(), F_OK) == 0) {
+    CHASQUI_ASSIGN(inherited, inherit_settings(path, config, defaults));
+    CHASQUI_ASSIGN(combined, resolve(options, environment, content, inherited));
+    config = std::move(combined);
+    options.inherited_file = path;
   }
-  const absl::StatusOr<Config> defaults = environment.defaults();
-  if (!defaults.ok()) return defaults.status();
-  absl::StatusOr<Config> config =
-      parse_config(*content, file.empty() ? "chasquid.toml" : file,
-                   options.limits ? options.limits : environment.limits_profile(), *defaults);
-  if (!config.ok()) {
-    return config.status();
-  }
-  if (absl::Status status = environment.apply(*config); !status.ok()) return status;
-
-  config->data_dir = options.data_dir.value_or(config->data_dir);
-  config->listen = options.listen.value_or(config->listen);
-  config->insecure = config->insecure || options.insecure;
-  config->allow_root = config->allow_root || options.allow_root;
-  options.is_config_empty = options.is_config_empty || (!file.empty() && absl::StripAsciiWhitespace(*content).empty());
-  if (absl::Status status = environment.normalize(*config); !status.ok()) return status;
-
-  if (absl::Status status = check_config(*config); !status.ok()) {
-    return status;
-  }
+  CHASQUI_TRY(check_config(config));
   return config;
 }
 
@@ -210,6 +214,10 @@ int run(Options& options) {
                  {{"name", name}});
   }
 
+  if (!options.inherited_file.empty()) {
+    logging::log(logging::Level::Info, "this node's defaults are the settings that it received when it joined",
+                 {{"file", options.inherited_file}});
+  }
   if (options.is_config_empty) {
     logging::log(logging::Level::Warn, "the --config path or file is empty: using the default configuration");
   }

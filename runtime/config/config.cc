@@ -76,6 +76,7 @@ class Reader {
   }
 
   absl::Status read_profile(const toml::table& document) {
+    const std::string default_profile = config_.limits_profile;
     const toml::node* node = document.get("limits");
     if (node != nullptr && node->is_table()) {
       node = node->as_table()->get("profile");
@@ -88,6 +89,7 @@ class Reader {
     if (profile_) {
       config_.limits_profile = *profile_;
     }
+    if (config_.limits_profile == default_profile) return absl::OkStatus();  // The defaults may have individual limits.
     config_.limits = config_.limits_profile == "bench" ? Limits::bench() : Limits();
     return absl::OkStatus();
   }

@@ -116,6 +116,10 @@ absl::StatusOr<Config> ConfigEnvironment::defaults() const {
   return config;
 }
 
+bool ConfigEnvironment::can_change_default(std::string_view key) {
+  return std::ranges::any_of(default_variables, [key](const auto& variable) { return variable.second == key; });
+}
+
 absl::Status ConfigEnvironment::apply(Config& config) const {
   for (const KeyRow& row : config_key_rows()) {
     const std::string* value = find(row.path);

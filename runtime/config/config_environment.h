@@ -21,6 +21,7 @@ class ConfigEnvironment {
   [[nodiscard]] std::optional<std::string> limits_profile() const;
   // The configuration before the file is read. The CHASQUID_DEFAULT_ variables let a package choose other defaults.
   [[nodiscard]] absl::StatusOr<Config> defaults() const;
+  [[nodiscard]] static bool can_change_default(std::string_view key);
   [[nodiscard]] absl::Status apply(Config& config) const;
   // Brings paths and origins into their canonical form.
   [[nodiscard]] absl::Status normalize(Config& config) const;

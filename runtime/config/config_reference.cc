@@ -25,7 +25,8 @@ chasquid --config chasquid.toml                  # start the server
 
 Flags override environment variables, which override the configuration file and the defaults. The file is optional,
 and `chasquid` reads one only if you pass `--config`. The packaged systemd service passes
-`--config /etc/chasqui/chasquid.toml --data-dir /var/lib/chasqui`.
+`--config /etc/chasqui/chasquid.toml --data-dir /var/lib/chasqui`. A node that has joined a cluster takes its defaults
+from [`shared-settings.toml`](../operating/cluster.md#settings-of-a-joined-node) in its data directory.
 
 | Flag | Effect |
 |---|---|

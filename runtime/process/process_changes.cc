@@ -1,16 +1,45 @@
 // The part of ProcessNodes that opens the port for peers, publishes its address and admits joining nodes. Everything
 // here runs on the first node's thread.
 #include <algorithm>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/meta/wishes.h"
+#include "core/wire/cells.h"
 #include "net/peer/joining.h"
+#include "net/peer/node_report.h"
 #include "runtime/base/logging.h"
+#include "runtime/config/shared_settings.h"
 #include "runtime/operations/map_requests.h"
 #include "runtime/process/process_nodes.h"
 
 namespace chasqui {
+namespace {
+
+// Returns the response that lists the cluster's regions, or nullopt if `region` is one of them.
+std::optional<peer::Welcome> decline_new_region(const state::ClusterMap& map, const std::string& region) {
+  std::set<std::string> regions;
+  for (const state::Process& process : map.processes()) {
+    if (process.standing() != state::Process::REMOVED) regions.insert(wire::region_name_of(process));
+  }
+  if (region.empty() || regions.contains(region)) return std::nullopt;
+  peer::WelcomeExtension extension;
+  for (const std::string& name : regions) extension.add_existing_regions(name);
+  peer::Welcome response;
+  add_extension(extension, response);
+  return response;
+}
+
+void add_shared_settings(const Config& config, peer::Welcome& welcome) {
+  peer::WelcomeExtension extension;
+  extension.set_shared_settings(shared_settings_text(config));
+  for (const std::string& key : uncopied_keys(config)) extension.add_uncopied_keys(key);
+  add_extension(extension, welcome);
+}
+
+}  // namespace
 
 // MEMBER is written only if the address can be listened on.
 absl::Status ProcessNodes::open_peer_port(const std::string& address) {
@@ -104,7 +133,11 @@ void ProcessNodes::on_join(const peer::Join& join, PeerLinksOwner::Welcomed done
   if (absl::Status status = try_map_change(nodes_, wished); !status.ok()) return done(status);
   const auto find = [this, key = join.key()] { return std::ranges::find(map_.processes(), key, &state::Process::key); };
   const auto shows = [this, find] { return find() != map_.processes().end(); };
-  request_map_change(nodes_, wished, shows, [this, find, done = std::move(done)](const absl::Status& admitted) {
+  const auto asked = extension_of<peer::JoinExtension>(join);
+  if (asked.needs_existing_region() && !shows()) {
+    if (const auto declined = decline_new_region(map_, join.region())) return done(*declined);
+  }
+  request_map_change(nodes_, wished, shows, [this, find, asked, done = std::move(done)](const absl::Status& admitted) {
     if (!admitted.ok()) return done(admitted);
     const state::Process& process = *find();
     logging::log(logging::Level::Info, "a node has joined",
@@ -121,6 +154,7 @@ void ProcessNodes::on_join(const peer::Join& join, PeerLinksOwner::Welcomed done
       known.set_node(node.value());
       known.set_store(store);
     }
+    if (asked.wants_settings()) add_shared_settings(config_, welcome);
     done(std::move(welcome));
   });
 }

@@ -289,8 +289,7 @@ def grown_server(deploy: Deploy) -> None:
             token = json.loads(site.cluster(1, "invite", "--address", site.peer_address(1), "--json").stdout)["token"]
             joined = site.cluster(node, "join", site.peer_address(1), token, "--address", site.peer_address(node), "--json")
             assert json.loads(joined.stdout)["process"] == node
-            assert "  [backup]\n  destination = (as on the inviting node)\n  keep_days = 30\n" in joined.stderr, joined.stderr
-            assert "  [accounts]\n  directory = true\n" in joined.stderr and "registration" not in joined.stderr
+            assert json.loads(joined.stdout)["missing_settings"] == ["backup.destination"]
         expire(site.data(2) / "peer.pem", "-key", site.data(2) / "peer.key")  # Peers check only the key of a joined node.
         site.start(2, 3)
 
