@@ -13,6 +13,7 @@ namespace asio = boost::asio;
 namespace {
 
 constexpr std::size_t refusals_told_max = 1024;
+constexpr Duration join_known_within = seconds(20);
 
 }  // namespace
 
@@ -122,9 +123,12 @@ void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
   if (hello.lane() != 0 && !link.is_dialled()) return on_lane_hello(link, hello);
   // Nothing of the cluster is told to who has neither a certificate of it nor a key.
   const ProcessId claimed(hello.node());
+  const bool may_have_joined =
+      hello.cluster() == config_.self.cluster && claimed != config_.self.process && !peers_.contains(claimed);
+  const ProcessId unmet = may_have_joined ? claimed : ProcessId();
   if (config_.tls && SSL_get_verify_result(link.ssl()) != X509_V_OK) {
     if (const PeerRefusal refusal = check_certificate(link, claimed); !refusal.cause.empty()) {
-      return on_hello_refused(link, refusal);
+      return on_hello_refused(link, refusal, unmet);
     }
   }
   if (peers_.contains(claimed) && find(claimed) == nullptr && hello.cluster() == config_.self.cluster) {
@@ -161,7 +165,7 @@ void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
                                                " additional connections, which this node did not offer")};
   }
   if (!checked.ok()) {
-    return on_hello_refused(link, checked.refusal);
+    return on_hello_refused(link, checked.refusal, unmet);
   }
   owner_.check_own_generations(process, hello.yours());
   // Between the two of them there is no third: the lower number's stays.
@@ -240,9 +244,10 @@ void PeerLinks::on_link_confirmed(PeerLink& link) {
   stand(*peer, std::exchange(waiting, nullptr));
 }
 
-void PeerLinks::on_hello_refused(PeerLink& link, const PeerRefusal& refusal) {
+void PeerLinks::on_hello_refused(PeerLink& link, const PeerRefusal& refusal, ProcessId unmet) {
   refused_++;
-  log_refusal(refusal.cause, address_of(link), absl::StrCat("a peer connection was refused: ", refusal.sentence));
+  log_refusal(refusal.cause, address_of(link), absl::StrCat("a peer connection was refused: ", refusal.sentence),
+              unmet);
   const auto stranger = take_stranger(link);
   std::shared_ptr<PeerLink> outgoing;
   Peer* dialled = nullptr;
@@ -330,10 +335,20 @@ std::string PeerLinks::address_of(const PeerLink& link) const {
   return network_of(link.address());
 }
 
-void PeerLinks::log_refusal(std::string_view cause, const std::string& address, std::string sentence) {
+void PeerLinks::log_refusal(std::string_view cause, const std::string& address, std::string sentence, ProcessId unmet) {
   const MonoTime now = mono_now();
   if (refusals_told_.size() >= refusals_told_max) {
     refusals_told_.clear();
+  }
+  if (unmet && known_ == PeerTls::Known::ByKey) {
+    const auto [first, is_first] = unmet_since_.try_emplace(unmet, now);
+    if (unmet_since_.size() > strangers_max) {
+      unmet_since_.erase(first);
+    } else if (is_first) {
+      return owner_.on_peer_event(false, std::move(sentence), address);
+    } else if (now - first->second < join_known_within) {
+      return;
+    }
   }
   const auto [entry, is_new] = refusals_told_.try_emplace({std::string(cause), address}, now);
   if (!is_new && now - entry->second < config_.times.refusals_told) {

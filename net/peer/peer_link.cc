@@ -35,8 +35,10 @@ void PeerLink::start() {
       return;
     }
     if (error) {
-      // Whoever came without a word is a probe or a client that changed its mind: no news.
-      return self->end(error == asio::error::eof
+      // A probe, a node that stops and a node that has just got another link all hang up. That is not a refusal.
+      const bool has_hung_up =
+          error == asio::error::eof || error == asio::error::connection_reset || error == asio::error::broken_pipe;
+      return self->end(has_hung_up
                            ? absl::UnavailableError("the peer closed the connection during the TLS handshake")
                            : absl::UnauthenticatedError(absl::StrCat("the TLS handshake failed: ", error.message())));
     }

@@ -311,6 +311,7 @@ void PeerLinks::stand(Peer& peer, std::shared_ptr<PeerLink> link) {
   peer.link = std::move(link);
   peer.stood_since = mono_now();
   peer.refusal.clear();
+  unmet_since_.erase(peer.number);
   peer.report.reset();  // The process may have been restarted with a version that sends none.
   if (!report_frame_.empty()) peer.link->say(report_frame_);
   if (peer.told != Peer::Told::Reachable) {
@@ -325,13 +326,10 @@ void PeerLinks::on_link_end(PeerLink& link, const absl::Status& why, const peer:
   const bool is_wrong = absl::IsInvalidArgument(why) || absl::IsDataLoss(why) || absl::IsUnauthenticated(why);
   if (is_wrong) {
     refused_++;
-    // A handshake also fails if it is reset, which must not silence the warning about a wrong certificate.
     log_refusal(absl::IsUnauthenticated(why) ? "handshake" : "garbage", address_of(link),
                 absl::StrCat("a peer connection was refused: ", std::string(why.message())));
   }
-  if (take_stranger(link)) {
-    return;
-  }
+  if (take_stranger(link)) return;
   for (const auto& [process, owned] : peers_) {
     Peer& peer = *owned;
     const bool is_opening = peer.candidate.get() == &link || peer.outgoing.get() == &link;
@@ -352,7 +350,8 @@ void PeerLinks::on_link_end(PeerLink& link, const absl::Status& why, const peer:
       }
       if (closing.reason() == peer::PeerClosing::REFUSED) {
         log_refusal("refused by", address_of(link),
-                    absl::StrCat("node ", process.value(), " refused this node: ", closing.why()));
+                    absl::StrCat("node ", process.value(), " refused this node: ", closing.why()),
+                    peer.identity.stores.empty() ? process : ProcessId());
       }
       return failed(peer, why, closing);
     }

@@ -246,9 +246,10 @@ class PeerLinks final : private PeerLinkOwner {
 
   void say_hello(PeerLink& link, ProcessId to, const LaneOffer& offer);
   [[nodiscard]] std::uint32_t own_lanes() const { return lanes_wanted(config_.threads.size(), others_.size()); }
-  void on_hello_refused(PeerLink& link, const PeerRefusal& refusal);
-  // One line a minute for each cause and address.
-  void log_refusal(std::string_view cause, const std::string& address, std::string sentence);
+  void on_hello_refused(PeerLink& link, const PeerRefusal& refusal, ProcessId unmet = {});
+  // One line a minute for each cause and address. If the refusal may only mean that one side has not yet learnt of a
+  // join, pass the other node as `unmet`. The line then becomes a warning only if the refusals continue.
+  void log_refusal(std::string_view cause, const std::string& address, std::string sentence, ProcessId unmet = {});
   [[nodiscard]] std::string address_of(const PeerLink& link) const;
   [[nodiscard]] Peer* find(ProcessId process);  // nullptr: it is none, or removed
   [[nodiscard]] static std::string removed_sentence(ProcessId process);
@@ -269,7 +270,8 @@ class PeerLinks final : private PeerLinkOwner {
   std::vector<std::atomic<Peer*>> by_slot_ = std::vector<std::atomic<Peer*>>(node_step);
   std::vector<std::vector<Flush>> to_flush_;  // by thread
   std::map<std::pair<std::string, std::string>, MonoTime> refusals_told_;
-  std::string report_frame_;  // empty until set_report()
+  std::map<ProcessId, MonoTime> unmet_since_;  // see log_refusal(); at most strangers_max
+  std::string report_frame_;                   // empty until set_report()
   std::uint64_t refused_ = 0;
   std::uint64_t dials_ = 0;
   bool is_stopped_ = false;

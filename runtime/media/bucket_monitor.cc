@@ -31,9 +31,11 @@ std::string reportable(absl::string_view message) {
 }  // namespace
 
 BucketMonitor::BucketMonitor(const Config& config, const FileStore& files, const FileRows& rows,
-                             ObjectAudit::Owner owner, std::function<void()> on_change)
+                             ObjectAudit::Owner owner, std::function<bool()> is_admitted,
+                             std::function<void()> on_change)
     : config_(config),
       files_(files),
+      is_admitted_(std::move(is_admitted)),
       on_change_(std::move(on_change)),
       throttle_(config.limits.scrub_bytes_per_s),
       audit_(files, rows, std::move(owner)),
@@ -71,6 +73,14 @@ void BucketMonitor::run_probes() {
   for (std::uint64_t failures = 0;;) {
     const absl::Status status = probe();
     if (absl::IsCancelled(status)) return;
+    if (absl::IsAborted(status) && !is_admitted_()) {  // The bucket responds, and probe() has already paused.
+      failures = 0;
+      change([](Report& report) {
+        report.clear_is_probed();
+        report.clear_failure();
+      });
+      continue;
+    }
     failures = status.ok() ? 0 : failures + 1;
     if (failures != 1) {
       change([&](Report& report) {

@@ -21,8 +21,9 @@ class BucketMonitor {
 
   // The references outlive it, and `files` has an object store. `on_change` is called on any thread when the report has
   // changed, but not after stop(). It must not call the monitor.
+  // `is_admitted` returns whether the cluster has admitted this node, which cannot write to the bucket before that.
   BucketMonitor(const Config& config, const FileStore& files, const FileRows& rows, ObjectAudit::Owner owner,
-                std::function<void()> on_change);
+                std::function<bool()> is_admitted, std::function<void()> on_change);
   ~BucketMonitor() { stop(); }
   BucketMonitor(const BucketMonitor&) = delete;
   BucketMonitor& operator=(const BucketMonitor&) = delete;
@@ -42,6 +43,7 @@ class BucketMonitor {
 
   const Config& config_;
   const FileStore& files_;
+  const std::function<bool()> is_admitted_;
   const std::function<void()> on_change_;
   IoThrottle throttle_;  // also ends the threads' pauses
 

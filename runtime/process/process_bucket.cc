@@ -46,9 +46,10 @@ void ProcessNodes::start_bucket_monitor() {
   owner.read_backup = [this](const FileRow& row, const FileSink& sink) {
     return repair_source_.ok() ? read_backup_copy(*repair_source_, row, sink) : repair_source_.status();
   };
-  bucket_monitor_ = std::make_unique<BucketMonitor>(config_, files_, *file_rows_, std::move(owner), [this] {
-    boost::asio::post(reactors_[0]->io(), [this] { update_report(); });
-  });
+  const auto is_admitted = [this] { return identity_->for_storage().has_value(); };
+  bucket_monitor_ =
+      std::make_unique<BucketMonitor>(config_, files_, *file_rows_, std::move(owner), is_admitted,
+                                      [this] { boost::asio::post(reactors_[0]->io(), [this] { update_report(); }); });
 }
 
 void ProcessNodes::stop_bucket_monitor() {

@@ -212,10 +212,12 @@ void NoteLog::take(const Note& note, MonoTime now) {
   }
   if (level != Level::Error && !lines_.try_take(1, now)) {
     silenced_++;
+    has_silenced_warning_ = has_silenced_warning_ || level == Level::Warn;
     return;
   }
   if (silenced_ != 0) {
-    logging::log(Level::Warn, "log lines were dropped by the rate limit", {{"lines", std::exchange(silenced_, 0)}});
+    logging::log(std::exchange(has_silenced_warning_, false) ? Level::Warn : Level::Info,
+                 "log lines were dropped by the rate limit", {{"lines", std::exchange(silenced_, 0)}});
   }
   write_line(note, level);
 }

@@ -35,6 +35,7 @@ class NoteLog {
 
   TokenBucket lines_{50, 10};
   std::uint64_t silenced_ = 0;
+  bool has_silenced_warning_ = false;
 };
 
 }  // namespace chasqui

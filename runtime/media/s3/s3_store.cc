@@ -337,9 +337,14 @@ absl::Status S3Store::remove(const std::string& name) {
   if (!reply.ok()) return absl::IsNotFound(reply.status()) ? absl::OkStatus() : reply.status();
   // Old versions may be the operator's backup, so the server does not delete them.
   if (reply->header("x-amz-delete-marker") == "true" && !has_warned_of_versions_.exchange(true)) {
+    // One attempt, because a store that lacks this request must not count as unreachable.
+    Reply rules;
+    const absl::Status read = attempt({"GET", "", "lifecycle="}, rules);
+    if (absl::IsCancelled(read) || (read.ok() && expires_noncurrent_versions(rules.body, name)))
+      return absl::OkStatus();
     logging::log(logging::Level::Warn,
                  "the bucket is versioned, so deleted files remain stored: make sure that a lifecycle rule expires "
-                 "noncurrent versions",
+                 "noncurrent versions, and that this server may read the bucket's lifecycle configuration",
                  {{"bucket", address_.host + address_.path}});
   }
   return absl::OkStatus();

@@ -36,4 +36,19 @@ std::optional<ObjectPage> parse_s3_listing(std::string_view xml) {
   return page;
 }
 
+bool expires_noncurrent_versions(std::string_view xml, std::string_view name) {
+  pugi::xml_document document;
+  if (!document.load_buffer(xml.data(), xml.size())) return false;
+  const auto excludes = [name](pugi::xml_node condition) {
+    return std::string_view(condition.name()) != "Prefix" || !name.starts_with(condition.child_value());
+  };
+  const auto applies = [&](pugi::xml_node rule) {
+    const pugi::xml_node expiration = rule.child("NoncurrentVersionExpiration");
+    return std::string_view(rule.child_value("Status")) == "Enabled" && !expiration.empty() &&
+           expiration.child("NewerNoncurrentVersions").text().as_uint() == 0 &&
+           name.starts_with(rule.child_value("Prefix")) && rule.child("Filter").find_child(excludes).empty();
+  };
+  return !document.document_element().find_child(applies).empty();
+}
+
 }  // namespace chasqui

@@ -23,4 +23,7 @@ struct S3Error {
 // Returns nullopt unless the body is a complete ListObjectsV2 response.
 [[nodiscard]] std::optional<ObjectPage> parse_s3_listing(std::string_view xml);
 
+// Whether the body is a lifecycle configuration that expires all noncurrent versions of the object `name`.
+[[nodiscard]] bool expires_noncurrent_versions(std::string_view xml, std::string_view name);
+
 }  // namespace chasqui
