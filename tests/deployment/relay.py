@@ -76,6 +76,7 @@ def relay_refuses_private_peers(folder):
 
     ports = "-".join(re.findall(r"^m(?:in|ax)-port=(\d+)$", SHIPPED, re.M))
     assert f"chasqui_relay_ports = {ports}\n" in (REPOSITORY / "packaging/coturn/firewall.nft").read_text()
+    assert f"reserved_ports = {ports}\n" in (REPOSITORY / "packaging/coturn/reserved_ports.conf").read_text()
 
 
 @scenario
