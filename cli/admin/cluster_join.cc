@@ -21,7 +21,6 @@
 #include "core/wire/cells.h"
 #include "net/peer/cluster_certificates.h"
 #include "net/peer/joining.h"
-#include "net/peer/node_report.h"
 #include "proto/state.pb.h"
 
 namespace chasqui::cli {
@@ -68,10 +67,8 @@ absl::StatusOr<Admission> ask_until_answered(const Options& options, const PeerE
   join.set_zone(options.zone);
   join.set_region(options.region);
   join.set_nodes(options.threads);
-  peer::JoinExtension extension;
-  extension.set_wants_settings(true);
-  extension.set_needs_existing_region(needs_existing_region);
-  add_extension(extension, join);
+  join.set_wants_settings(true);
+  join.set_needs_existing_region(needs_existing_region);
   (void)std::signal(SIGPIPE, SIG_IGN);
   int silent = 0;
   for (int tries = 1;; ++tries) {
@@ -91,9 +88,9 @@ absl::StatusOr<Admission> ask_until_answered(const Options& options, const PeerE
 absl::StatusOr<Admission> obtain_admission(const Options& options, const PeerEndpoint& node, const JoinWord& word) {
   const bool can_ask = !options.admin.is_confirmed && !options.json && is_interactive() && ::isatty(STDOUT_FILENO) == 1;
   absl::StatusOr<Admission> admission = ask_until_answered(options, node, word, can_ask);
-  if (!admission.ok() || admission->extension.existing_regions().empty()) return admission;
+  if (!admission.ok() || admission->advice.existing_regions().empty()) return admission;
   if (!ask_yes_or_no(absl::StrCat("This cluster has no region \"", options.region,
-                                  "\", only: ", absl::StrJoin(admission->extension.existing_regions(), ", "),
+                                  "\", only: ", absl::StrJoin(admission->advice.existing_regions(), ", "),
                                   ". A node's region cannot change. Create the region?"))) {
     return absl::FailedPreconditionError("this node has not joined: use the same token with the correct --region");
   }
@@ -126,14 +123,14 @@ std::string needed_settings(const std::optional<peer::NodeReport>& report) {
 }
 
 void report_inherited_settings(const std::string& directory, const Admission& admission, boost::json::object& joined) {
-  if (admission.extension.shared_settings().empty()) {
+  if (admission.advice.shared_settings().empty()) {
     std::fputs(needed_settings(admission.report).c_str(), stderr);
     return;
   }
   const std::string path = std::filesystem::path(directory) / shared_settings_file;
   std::string message = absl::StrCat("The cluster's shared settings are in ", path, ", which chasquid reads.\n");
   boost::json::array missing;
-  for (const std::string& key : admission.extension.uncopied_keys()) {
+  for (const std::string& key : admission.advice.uncopied_keys()) {
     if (missing.empty()) {
       message +=
           "Secrets, paths and local settings were not copied. Before you start this node, set these keys in its "
@@ -180,7 +177,7 @@ absl::StatusOr<boost::json::object> join_cluster(const Options& options) {
         welcome.process(), "` and `remove`, and join again with an empty data directory"));
   }
   // MEMBER is written last, so that an interrupted join can be repeated.
-  const std::string& settings = admission->extension.shared_settings();
+  const std::string& settings = admission->advice.shared_settings();
   absl::Status status;
   if (!settings.empty()) status = write_private_file(options.data_directory, shared_settings_file, settings);
   if (status.ok()) status = write_member(options.data_directory, welcome);

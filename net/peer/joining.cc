@@ -68,8 +68,8 @@ class Asking final : private PeerLinkOwner {
   }
   void on_link_joining(PeerLink& /*link*/, const peer::PeerFrame& frame) override {
     if (!frame.has_welcome()) return end(no_node());
-    Admission admission{frame.welcome(), report_in(frame), extension_of<peer::WelcomeExtension>(frame.welcome())};
-    admission.welcome.DiscardUnknownFields();
+    Admission admission{frame.welcome(), report_in(frame), frame.welcome().advice()};
+    admission.welcome.clear_advice();
     end(std::move(admission));
   }
   void on_link_end(PeerLink& /*link*/, const absl::Status& why, const peer::PeerClosing& closing) override {

@@ -41,7 +41,7 @@ struct JoinWord {
 struct Admission {
   peer::Welcome welcome;
   std::optional<peer::NodeReport> report;  // of the inviting node; older versions send none
-  peer::WelcomeExtension extension;
+  peer::JoinAdvice advice;
 };
 
 // One try, of a few seconds at most. Aborted: the cluster cannot take anybody in just now. Unavailable: nobody answers

@@ -18,16 +18,4 @@ inline constexpr std::size_t node_report_bytes_max = 64 * 1024;
 // Returns nullopt if `frame` has no report, or one that is malformed or larger than node_report_bytes_max.
 [[nodiscard]] std::optional<peer::NodeReport> report_in(const peer::PeerFrame& frame);
 
-// Adds a JoinExtension to a Join, or a WelcomeExtension to a Welcome, as unknown fields.
-inline void add_extension(const google::protobuf::MessageLite& extension, google::protobuf::MessageLite& message) {
-  (void)message.MergeFromString(extension.SerializeAsString());
-}
-
-// The result has default values if `message` has no extension, or a malformed one.
-template <typename Extension>
-[[nodiscard]] Extension extension_of(const google::protobuf::MessageLite& message) {
-  Extension extension;
-  return extension.ParseFromString(message.SerializeAsString()) ? extension : Extension();
-}
-
 }  // namespace chasqui

@@ -224,7 +224,7 @@ void PeerLinks::on_link_joining(PeerLink& link, const peer::PeerFrame& frame) {
     if (welcome.ok()) {
       peer::PeerFrame answer;
       *answer.mutable_welcome() = *std::move(welcome);
-      const bool is_admitted = answer.welcome().process() != 0;  // See WelcomeExtension.existing_regions.
+      const bool is_admitted = answer.welcome().process() != 0;  // See JoinAdvice.existing_regions.
       waiting->say(answer.SerializeAsString() + (is_admitted ? report_frame_ : ""));
     } else if (!absl::IsAborted(welcome.status())) {
       return on_hello_refused(*waiting, {"join", why});

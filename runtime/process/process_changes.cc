@@ -9,7 +9,6 @@
 #include "core/meta/wishes.h"
 #include "core/wire/cells.h"
 #include "net/peer/joining.h"
-#include "net/peer/node_report.h"
 #include "runtime/base/logging.h"
 #include "runtime/config/shared_settings.h"
 #include "runtime/operations/map_requests.h"
@@ -25,18 +24,15 @@ std::optional<peer::Welcome> decline_new_region(const state::ClusterMap& map, co
     if (process.standing() != state::Process::REMOVED) regions.insert(wire::region_name_of(process));
   }
   if (region.empty() || regions.contains(region)) return std::nullopt;
-  peer::WelcomeExtension extension;
-  for (const std::string& name : regions) extension.add_existing_regions(name);
   peer::Welcome response;
-  add_extension(extension, response);
+  for (const std::string& name : regions) response.mutable_advice()->add_existing_regions(name);
   return response;
 }
 
 void add_shared_settings(const Config& config, peer::Welcome& welcome) {
-  peer::WelcomeExtension extension;
-  extension.set_shared_settings(shared_settings_text(config));
-  for (const std::string& key : uncopied_keys(config)) extension.add_uncopied_keys(key);
-  add_extension(extension, welcome);
+  peer::JoinAdvice& advice = *welcome.mutable_advice();
+  advice.set_shared_settings(shared_settings_text(config));
+  for (const std::string& key : uncopied_keys(config)) advice.add_uncopied_keys(key);
 }
 
 }  // namespace
@@ -133,11 +129,10 @@ void ProcessNodes::on_join(const peer::Join& join, PeerLinksOwner::Welcomed done
   if (absl::Status status = try_map_change(nodes_, wished); !status.ok()) return done(status);
   const auto find = [this, key = join.key()] { return std::ranges::find(map_.processes(), key, &state::Process::key); };
   const auto shows = [this, find] { return find() != map_.processes().end(); };
-  const auto asked = extension_of<peer::JoinExtension>(join);
-  if (asked.needs_existing_region() && !shows()) {
+  if (join.needs_existing_region() && !shows()) {
     if (const auto declined = decline_new_region(map_, join.region())) return done(*declined);
   }
-  request_map_change(nodes_, wished, shows, [this, find, asked, done = std::move(done)](const absl::Status& admitted) {
+  request_map_change(nodes_, wished, shows, [this, find, join, done = std::move(done)](const absl::Status& admitted) {
     if (!admitted.ok()) return done(admitted);
     const state::Process& process = *find();
     logging::log(logging::Level::Info, "a node has joined",
@@ -154,7 +149,7 @@ void ProcessNodes::on_join(const peer::Join& join, PeerLinksOwner::Welcomed done
       known.set_node(node.value());
       known.set_store(store);
     }
-    if (asked.wants_settings()) add_shared_settings(config_, welcome);
+    if (join.wants_settings()) add_shared_settings(config_, welcome);
     done(std::move(welcome));
   });
 }
