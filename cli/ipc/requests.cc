@@ -241,8 +241,7 @@ void Requests::keep(std::uint64_t id, const ConversationId& conversation, const 
 void Requests::explain_refusal(const Unanswered& message, const client::SendRefused& refused) {
   const client::About& about = message.about;
   const absl::Status status = refused.status;
-  if (about.kind() == client::About::NOTHING || absl::IsInvalidArgument(status) ||
-      refused.reason == client::ErrorDetails::ACCOUNT_DELETED) {
+  if (about.kind() == client::About::NOTHING || absl::IsInvalidArgument(status) || refused.recipient_is_deleted) {
     return reply_(error_reply(message.id, status));
   }
   ask_event(refused.conversation, Seq(about.seq()),

@@ -99,6 +99,7 @@ struct SendRefused {  // finally: it is not stored, and not sent again
   ConversationId conversation;
   OutboxSeq outbox_seq;
   absl::Status status;
+  bool recipient_is_deleted = false;
   ErrorDetails::Reason reason = ErrorDetails::UNSPECIFIED;
 };
 struct MarksMoved {  // ✓✓, read: of another member, or the user's own from another device

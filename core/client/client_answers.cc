@@ -388,8 +388,9 @@ void ClientImpl::on_send_error(MonoTime now, const Request& request, const Error
   switch (outbox_.on_error(request.conversation, request.ticket, error, now)) {
     case SendVerdict::Again: return;
     case SendVerdict::Refused:
-      out.happenings.emplace_back(
-          SendRefused{request.conversation, request.ticket, std::move(status), error.details().reason()});
+      out.happenings.emplace_back(SendRefused{request.conversation, request.ticket, std::move(status),
+                                              error.details().reason() == ErrorDetails::ACCOUNT_DELETED,
+                                              error.details().reason()});
       return;
     case SendVerdict::Renew: identity_.begin_renewal(now); return;
   }
