@@ -240,9 +240,11 @@ NodeId Leadership::faster_leader(Now now, const Shard& shard, std::vector<NodeId
   if (health_.willingness(best, shard.id) == Willingness::Willing) return NodeId();
   std::ranges::sort(replicas);
   if (std::popcount(shard.id.value() * 2'654'435'761U) % 2 == 0) std::ranges::reverse(replicas);
+  // If a round trip exceeds the election timeout, no replica responds in time, but each can still take over.
+  const auto is_silent = [&](NodeId node) { return !shard.replica.answers(stores_.replica_of(shard.id, node)); };
+  if (!health_.is_slow() || !std::ranges::all_of(replicas, is_silent)) std::erase_if(replicas, is_silent);
   for (const NodeId node : replicas) {
-    if (can_take_over(now, shard, node) && shard.replica.answers(stores_.replica_of(shard.id, node)) &&
-        health_.willingness(node, shard.id) > health_.willingness(best, shard.id))
+    if (can_take_over(now, shard, node) && health_.willingness(node, shard.id) > health_.willingness(best, shard.id))
       best = node;
   }
   return best == config_.node ? NodeId() : best;
@@ -347,9 +349,10 @@ void Leadership::hand_over(Now now, Shard& shard, Outputs& out) {
     if (const NodeId other = better_leader(now, shard)) leading.handing_to = other;
   }
   const ReplicaId to = stores_.replica_of(shard.id, leading.handing_to);
-  const bool cannot_wait =
-      now.mono < disk_slow_until_ || (health_.is_slow() && leading.handing_until - now.mono <= handing_most);
-  if (!shard.replica.can_transfer(to) || (!leading.in_flight.empty() && !cannot_wait)) return;
+  const bool is_ready = shard.replica.can_transfer(to) && (leading.in_flight.empty() || now.mono < disk_slow_until_);
+  // A slow node may never be ready. The transfer still fails unless the next leader has the whole log.
+  const bool is_last_chance = health_.is_slow() && leading.handing_until - now.mono <= handing_most;
+  if (!is_ready && !is_last_chance) return;
   CHASQUI_MARK("leadership_handed_over");
   replica::Outputs outputs;
   if (shard.replica.transfer(now, to, outputs).ok() && !is_unfit() && !health_.is_slow()) shard.given_at = now.mono;
