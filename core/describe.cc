@@ -109,6 +109,7 @@ struct InputLine {
     return absl::StrCat("disk_checked damaged=", in.is_store_damaged ? 1 : 0);
   }
   std::string operator()(const TrimLogs&) const { return "trim_logs"; }
+  std::string operator()(const InspectCall& in) const { return absl::StrCat("inspect call=", in.call.value()); }
   std::string operator()(const ConfirmLeadership&) const { return "confirm_leadership"; }
   std::string operator()(const ArchiveProgress& in) const {
     return absl::StrCat("archive_progress working=", in.is_working ? 1 : 0);
@@ -189,6 +190,7 @@ struct OutputLine {
     return absl::StrCat("api call=", out.call.value(), " code=", out.code);
   }
   std::string operator()(const ExternalWork& out) const { return absl::StrCat("external_work id=", out.id); }
+  std::string operator()(const InspectAnswer& out) const { return absl::StrCat("inspected call=", out.call.value()); }
   std::string operator()(const ArchiveWanted& out) const {
     return absl::StrCat("archive_wanted shard=", out.shard.value());
   }

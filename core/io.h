@@ -277,13 +277,20 @@ struct ExternalDone {
   std::uint64_t id = 0;
   std::string response;  // an api.ExternalResponse
 };
+// An operator's read at a shard's leader, on any node. It gets exactly one InspectAnswer within 3 s. The owner bounds
+// the number of these calls.
+struct InspectCall {
+  CallId call;
+  ShardId shard;
+  std::string query;  // a peer.ApiQuery with `get` or `leader_state`
+};
 
 using Input = std::variant<Tick, SessionOpened, SessionFrame, SessionWritable, SessionClosed, HttpCall, PasswordHashed,
                            CallAbandoned, PeerFrame, PeerReachable, PeerUnreachable, LogAppended, ReadDone,
                            StoreFlushed, Pressure, Drain, StreamRowsRead, StreamRowsWritten, StreamIngested,
                            OlderRefused, FileCall, BlobHere, BlobsHere, ReplaceStoresCall, ClusterMapKept,
                            ChangeMapCall, RaiseLevelCall, VerifyCall, ConfirmClockCall, RepairRequested, DiskChecked,
-                           TrimLogs, ApiCall, ExternalDone, ConfirmLeadership, ArchiveProgress>;
+                           TrimLogs, ApiCall, ExternalDone, ConfirmLeadership, ArchiveProgress, InspectCall>;
 
 // Returns the input's `more_follow` field, or null if it has none.
 [[nodiscard]] inline bool* more_follow_of(Input& input) {
@@ -444,11 +451,15 @@ struct ExternalWork {
   std::uint64_t id = 0;
   std::string request;  // an api.ExternalRequest
 };
+struct InspectAnswer {
+  CallId call;
+  std::optional<std::string> rows;  // a peer.ApiRows; absent if the leader has refused or has not responded
+};
 
 using Output = std::variant<SessionSend, SessionClose, SessionRead, PasswordWork, HttpAnswer, PeerSend, LogAppend, Read,
                             Note, StreamOpen, StreamRead, StreamWrite, StreamIngest, StreamClose, RefuseOlder,
                             FileAnswer, BlobWanted, CompareBlobs, BlobFrame, KeepClusterMap, MapAnswer, FlushStore,
-                            CheckDisk, LogsTrimmed, ApiAnswer, ExternalWork, ArchiveWanted>;
+                            CheckDisk, LogsTrimmed, ApiAnswer, ExternalWork, ArchiveWanted, InspectAnswer>;
 using Outputs = std::vector<Output>;
 
 }  // namespace chasqui

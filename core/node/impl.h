@@ -45,6 +45,7 @@
 #include "core/node/cluster/membership.h"
 #include "core/node/cluster/neighbours.h"
 #include "core/node/cluster/node_stores.h"
+#include "core/node/inspection.h"
 #include "core/node/integrity/clock_guard.h"
 #include "core/node/integrity/repair.h"
 #include "core/node/integrity/scrub.h"
@@ -112,6 +113,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void input(Now now, HttpCall& in, Outputs& out);
   void input(Now now, PasswordHashed& in, Outputs& out);
   void input(Now, ApiCall& in, Outputs& out) { tasks_.serve(in, out); }
+  void input(Now now, InspectCall& in, Outputs& out) { inspect_shard(*this, now, in, out); }
   void input(Now, ExternalDone& in, Outputs&) { tasks_.take(in); }
   void input(Now now, ConfirmLeadership&, Outputs& out) { archive_.request_confirmations(now, out); }
   void input(Now, ArchiveProgress& in, Outputs&) { archive_.set_progress(std::move(in)); }

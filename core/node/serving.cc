@@ -76,6 +76,10 @@ void Node::Impl::serve(Now now, Shard& shard, const Asker& asker, const AskedOfS
     if (api->has_get()) return requests::get_rows(*this, now, shard, asker, api->get(), out);
     if (api->has_scan()) return requests::scan_rows(*this, now, shard, asker, api->scan(), out);
     if (api->has_poll()) return polls_.serve(now, shard, asker, UserId(api->user()), api->poll(), out);
+    if (api->has_leader_state()) {
+      const auto gateways = shard.leading->registry.nodes_of(UserId(api->leader_state().user()));
+      return respond(now, asker, describe_leader(standing(shard.id), {gateways.begin(), gateways.end()}), out);
+    }
     if (api->has_quota())
       return respond(now, asker, guest_quotas_.charge(now.mono, UserId(api->user()), api->quota(), out), out);
     if (api->has_partial_text()) return partial_texts_.serve(now, shard, asker, *api, out);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <map>
 #include <set>
 
 #include "absl/strings/ascii.h"
@@ -14,6 +15,7 @@
 #include "core/wire/chat_settings.h"
 #include "net/peer/peer_hello.h"
 #include "proto/state.pb.h"
+#include "runtime/admin/cluster_view.h"
 
 namespace chasqui {
 
@@ -29,24 +31,13 @@ std::string time_text(std::int64_t ms) {
   return {text, std::strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S UTC", &parts)};
 }
 
-template <class Message>
-std::optional<Message> row(const Store& store, const std::string& key) {
-  const std::optional<std::string> value = store.get(key);
-  Message message;
-  return value && message.ParseFromString(*value) ? std::optional(std::move(message)) : std::nullopt;
-}
-
-// 0: this node has nothing of the shard, 1: it has a replica, 2: it leads it.
-int knowledge(const ShardStanding& standing, NodeId id) {
-  return standing.replicas.empty() ? 0 : standing.leader == id ? 2 : 1;
-}
-
 // Names the processes of these core nodes. `own` is this process's ID, which on a standalone server may exceed 4095.
-std::string nodes_text(const std::vector<NodeId>& nodes, NodeId own) {
+template <class Nodes>
+std::string nodes_text(const Nodes& nodes, NodeId own) {
   std::string text;
   std::set<ProcessId> named;
-  for (const NodeId node : nodes) {
-    const ProcessId process = process_of(node);
+  for (const auto node : nodes) {
+    const ProcessId process = process_of(NodeId(node));
     if (!named.insert(process).second) continue;
     absl::StrAppend(&text, text.empty() ? "node " : ", node ",
                     process == process_of(own) ? own.value() : process.value());
@@ -88,6 +79,171 @@ std::string service_text(const state::PushSubscription& push) {
   return text;
 }
 
+// Describes a message that has been found.
+class MessageReport {
+ public:
+  MessageReport(ClusterView& view, const ConversationId& conversation, client::Event event)
+      : view_(view),
+        conversation_(conversation),
+        shard_(shard_of(conversation, view.first_cell_shards)),
+        event_(std::move(event)) {}
+
+  [[nodiscard]] std::string lines(const state::Header& header) const {
+    std::string out = absl::StrCat("message ", event_.seq(), " of ", conversation_.hex(), ", from ",
+                                   name_of(UserId(event_.sender())), "'s device ", event_.device(), ", accepted ",
+                                   time_text(event_.time_ms()), "\non the disks of a majority", replication(), "\n");
+    const std::vector<Person> people = members(header);
+    std::size_t listed = 0;
+    std::size_t have = 0;
+    for (const Person& person : people) {
+      const bool is_sender = event_.sender() == person.user.value();
+      const bool has_it = is_sender || person.delivered >= event_.seq();
+      have += has_it ? 1 : 0;
+      if ((people.size() > 2 && has_it) || listed == people_max) continue;
+      listed++;
+      absl::StrAppend(&out, name_of(person.user), " ", is_sender ? "sent it" : delivery(person), "\n",
+                      is_sender || event_.withheld() ? "" : pushes(person.user));
+    }
+    if (people.size() > 2) absl::StrAppend(&out, have, " of ", people.size(), " members have it\n");
+    return out;
+  }
+
+ private:
+  struct Person {
+    UserId user;
+    std::uint64_t delivered = 0;
+    std::uint64_t read = 0;
+  };
+
+  [[nodiscard]] std::vector<Person> members(const state::Header& header) const {
+    std::vector<Person> people;
+    if (!conversation_.is_group()) {
+      for (const auto& member : header.members())
+        people.push_back(
+            {people.empty() ? conversation_.lower() : conversation_.higher(), member.delivered(), member.read()});
+    } else if (const auto marks = view_.row<state::GroupMarks>(keys::group_marks(shard_, conversation_))) {
+      for (int i = 0; i < marks->users_size(); i++)
+        people.push_back({UserId(marks->users(i)), marks->delivered(i), marks->read(i)});
+    }
+    return people;
+  }
+
+  [[nodiscard]] std::string replication() const {
+    const auto state = view_.leader_state(shard_);
+    if (!state) return "; which replicas have all of the log is unknown" + ask_the_leader(shard_);
+    return absl::StrCat("; all of the log is at ", nodes_text(state->complete(), view_.own),
+                        state->behind().empty() ? "" : "; the end of it is still to reach ",
+                        nodes_text(state->behind(), view_.own), "; led by ",
+                        nodes_text(std::vector{state->leader()}, view_.own));
+  }
+
+  // A leader of an older version serves rows, but reports its state only on its own admin socket.
+  [[nodiscard]] std::string ask_the_leader(ShardId id) const {
+    const ClusterView::Shard& shard = view_.shards[id];
+    if (!shard.leader) return "; without a leader";
+    return absl::StrCat(" (ask ", nodes_text(std::vector{shard.leader}, view_.own), ")");
+  }
+
+  [[nodiscard]] ShardId home_of(UserId user) const { return shard_of(user, view_.first_cell_shards); }
+
+  [[nodiscard]] state::Account account_of(UserId user) const {
+    if (!is_valid(user)) return {};
+    return view_.row<state::Account>(keys::account(home_of(user), user)).value_or(state::Account());
+  }
+
+  [[nodiscard]] std::string name_of(UserId user) const {
+    const state::Account account = account_of(user);
+    return account.handle().empty() ? absl::StrCat("user ", user.value()) : account.handle();
+  }
+
+  [[nodiscard]] std::map<std::uint32_t, state::Device> devices_of(UserId user) const {
+    std::map<std::uint32_t, state::Device> devices;
+    const state::Account account = account_of(user);
+    for (const std::uint32_t id : account.devices()) {
+      if (auto device = view_.row<state::Device>(keys::device(home_of(user), user, DeviceId(id))))
+        devices[id] = *std::move(device);
+    }
+    return devices;
+  }
+
+  [[nodiscard]] std::string delivery(const Person& person) const {
+    if (event_.withheld()) return "is never told of it: the sender was blocked when it was sent";
+    if (person.read >= event_.seq()) return "has read it";
+    if (person.delivered >= event_.seq()) return "has it on a device, and has not read it";
+
+    const ShardId home = home_of(person.user);
+    if (view_.shards[home].source == ClusterView::Source::None)
+      return absl::StrCat("does not have it; the account is in shard ", home.value(), ", which cannot be read");
+    std::string devices;
+    for (const auto& [id, device] : devices_of(person.user)) {
+      absl::StrAppend(&devices, devices.empty() ? "; devices " : ", ", id, " (", device.name(),
+                      ", seen in the hour of ", time_text(device.last_seen_ms()), ")");
+    }
+    const auto state = view_.leader_state(home, person.user);
+    const auto index = view_.row<state::Index>(keys::index(home, person.user, conversation_));
+    if (devices.empty()) return "waits for a login: no device is logged in";
+    if (!state) return absl::StrCat("does not have it; whether connected is unknown", ask_the_leader(home), devices);
+    if (state->gateways().empty()) return "is not connected" + devices;
+    return absl::StrCat(
+        "is connected at ", nodes_text(state->gateways(), view_.own),
+        index && index->head() >= event_.seq() ? ", and has not confirmed it yet" : ", and is about to hear of it",
+        devices);
+  }
+
+  // Returns a line for each device with a push subscription.
+  [[nodiscard]] std::string pushes(UserId user) const {
+    const ShardId home = home_of(user);
+    if (view_.shards[home].source == ClusterView::Source::None) return "";
+    std::string out;
+    for (const auto& [id, device] : devices_of(user)) {
+      if (!device.has_push()) continue;
+      const auto hidden = view_.row<state::Hidden>(keys::hidden(home, user, conversation_));
+      const auto record = view_.row<records::Record>(shard::push_queue_key(home, user, DeviceId(id)));
+      absl::StrAppend(&out, "  push to ", name_of(user), "'s device ", id, " (", device.name(),
+                      "): ", queue_text(record.value_or(records::Record()).push_queue(), conversation_, event_.seq()),
+                      mute_text(shard::ChatRow::of(hidden ? &*hidden : nullptr).settings, event_.time_ms()),
+                      quiet_text(account_of(user), event_.time_ms()), service_text(device.push()), "\n");
+    }
+    return out;
+  }
+
+  ClusterView& view_;
+  const ConversationId conversation_;
+  const ShardId shard_;
+  const client::Event event_;
+};
+
+// Only a leader can confirm that a row does not exist.
+std::string finding(const Why& why, ClusterView& view) {
+  const auto is_certain = [&view](ShardId id) { return view.shards[id].source == ClusterView::Source::Leader; };
+  std::vector<UserId> users;
+  std::string error;
+  for (const std::string& handle : why.handles) {
+    const ShardId shard = shard_of_handle(handle, view.first_cell_shards);
+    users.emplace_back(view.row<state::Handle>(keys::handle(shard, handle)).value_or(state::Handle()).user());
+    if (users.back() || !error.empty()) continue;
+    error = is_certain(shard)
+                ? absl::StrCat("error the cluster knows no user named ", handle, "\n")
+                : absl::StrCat("error cannot look up the username ", handle, ": pass the conversation's ID instead\n");
+  }
+  if (!error.empty()) return error;
+
+  const ConversationId conversation = why.conversation ? *why.conversation : ConversationId::direct(users[0], users[1]);
+  const ShardId shard = shard_of(conversation, view.first_cell_shards);
+  const auto header = view.row<state::Header>(keys::header(shard, conversation));
+  const std::uint64_t head = header ? header->head() : 0;
+  const std::uint64_t seq = why.seq == 0 ? head : why.seq;
+  if (header && seq > 0 && seq <= head) {
+    if (auto event = view.row<client::Event>(keys::event(shard, conversation, Seq(seq))))
+      return MessageReport(view, conversation, *std::move(event)).lines(*header);
+  }
+  if (!is_certain(shard))
+    return absl::StrCat("error cannot look up the message in conversation ", conversation.hex(), "\n");
+  if (head == 0) return "error that conversation has no messages\n";
+  if (seq <= head) return absl::StrCat("error message ", seq, " is no longer stored\n");
+  return absl::StrCat("error there is no message ", seq, ": the last one is ", head, "\n");
+}
+
 }  // namespace
 
 absl::StatusOr<Why> Why::parse(const std::vector<std::string>& words) {
@@ -96,211 +252,32 @@ absl::StatusOr<Why> Why::parse(const std::vector<std::string>& words) {
       "usage: why CONVERSATION [SEQ], where CONVERSATION is two usernames (ana/beto) or an ID of 32 hexadecimal "
       "digits");
   if (words.empty() || words.size() > 2 ||
-      (words.size() == 2 && (!absl::SimpleAtoi(words[1], &why.seq_) || why.seq_ == 0))) {
+      (words.size() == 2 && (!absl::SimpleAtoi(words[1], &why.seq) || why.seq == 0))) {
     return usage;
   }
-  why.conversation_ = ConversationId::from_hex(absl::AsciiStrToLower(words[0]));
-  if (!why.conversation_) {
+  why.conversation = ConversationId::from_hex(absl::AsciiStrToLower(words[0]));
+  if (!why.conversation) {
     for (const std::string& name : std::vector<std::string>(absl::StrSplit(absl::AsciiStrToLower(words[0]), '/'))) {
-      why.handles_.emplace_back(name.substr(name.starts_with('@') ? 1 : 0));
+      why.handles.emplace_back(name.substr(name.starts_with('@') ? 1 : 0));
     }
-    if (why.handles_.size() != 2) {
+    if (why.handles.size() != 2) {
       return usage;
     }
-    why.users_.resize(2);
   }
   return why;
 }
 
-void Why::look(int pass, const Node& node, NodeId id, const Store& store, ShardCount shards) {
-  if (!own_) own_ = id;
-  if (pass == 0) {
-    return look_up_names(node, store, shards);
+std::string Why::text(ClusterView& view) const {
+  std::string lines = finding(*this, view);
+  for (const auto& [id, shard] : view.shards) {
+    if (shard.source == ClusterView::Source::Leader) continue;
+    absl::StrAppend(&lines, "shard ", id.value(), shard.holders.empty() ? "" : " at ",
+                    nodes_text(shard.holders, view.own), " has no leader that responds: ",
+                    shard.source == ClusterView::Source::LocalReplica
+                        ? "this node used its own replica, which may be out of date\n"
+                        : "run this command on a node that stores it, or see chasqui cluster status\n");
   }
-  if (pass == 1) {
-    return look_at_conversation(node, id, store, shards);
-  }
-  for (Person& person : people_) {
-    look_at_person(person, node, id, store, shards);
-  }
-}
-
-void Why::look_up_names(const Node& node, const Store& store, ShardCount shards) {
-  for (std::size_t i = 0; i < handles_.size(); i++) {
-    const ShardId shard = shard_of_handle(handles_[i], shards);
-    if (node.standing(shard).replicas.empty()) {
-      continue;
-    }
-    if (const auto claim = row<state::Handle>(store, keys::handle(shard, handles_[i]))) {
-      users_[i] = UserId(claim->user());
-    }
-  }
-  if (handles_.size() == 2 && users_[0] && users_[1]) {
-    conversation_ = ConversationId::direct(users_[0], users_[1]);
-  }
-}
-
-void Why::look_at_conversation(const Node& node, NodeId id, const Store& store, ShardCount shards) {
-  if (!conversation_) {
-    return;
-  }
-  const ShardId shard = shard_of(*conversation_, shards);
-  ShardStanding standing = node.standing(shard);
-  const int known = knowledge(standing, id);
-  const auto header = row<state::Header>(store, keys::header(shard, *conversation_));
-  if (known <= known_ || !header) {
-    return;
-  }
-  known_ = known;
-  standing_ = std::move(standing);
-  head_ = header->head();
-  event_ = row<client::Event>(store, keys::event(shard, *conversation_, Seq(seq_ == 0 ? head_ : seq_)));
-  people_.clear();
-  const auto add = [&](UserId user, std::uint64_t delivered, std::uint64_t read) {
-    Person person;
-    person.user = user;
-    person.delivered = delivered;
-    person.read = read;
-    person.is_withheld = event_ && event_->withheld() && event_->sender() != user.value();
-    people_.push_back(std::move(person));
-  };
-  if (!conversation_->is_group()) {
-    const UserId users[] = {conversation_->lower(), conversation_->higher()};
-    for (int i = 0; i < header->members_size(); i++) {
-      add(users[i], header->members(i).delivered(), header->members(i).read());
-    }
-    return;
-  }
-  const auto marks = row<state::GroupMarks>(store, keys::group_marks(shard, *conversation_));
-  for (int i = 0; marks && i < marks->users_size(); i++) {
-    add(UserId(marks->users(i)), marks->delivered(i), marks->read(i));
-  }
-}
-
-void Why::look_at_person(Person& person, const Node& node, NodeId id, const Store& store, ShardCount shards) const {
-  const ShardId shard = shard_of(person.user, shards);
-  const int known = knowledge(node.standing(shard), id);
-  if (known <= person.known) {
-    return;
-  }
-  person.known = known;
-  person.nodes = node.nodes_of(person.user);
-  const auto index = row<state::Index>(store, keys::index(shard, person.user, *conversation_));
-  person.head = index ? index->head() : 0;
-  person.devices.clear();
-  const auto account = row<state::Account>(store, keys::account(shard, person.user));
-  if (!account) {
-    return;
-  }
-  person.handle = account->handle();
-  for (const std::uint32_t device : account->devices()) {
-    if (const auto found = row<state::Device>(store, keys::device(shard, person.user, DeviceId(device)))) {
-      person.devices.push_back({device, found->name(), found->last_seen_ms()});
-    }
-  }
-  look_at_pushes(person, store, shard);
-}
-
-void Why::look_at_pushes(Person& person, const Store& store, ShardId shard) const {
-  person.pushes.clear();
-  if (!event_ || event_->sender() == person.user.value() || person.is_withheld) return;
-  const auto hidden = row<state::Hidden>(store, keys::hidden(shard, person.user, *conversation_));
-  const client::ChatSettings settings = shard::ChatRow::of(hidden ? &*hidden : nullptr).settings;
-  const auto account = row<state::Account>(store, keys::account(shard, person.user)).value_or(state::Account());
-  for (const Device& device : person.devices) {
-    const auto stored = row<state::Device>(store, keys::device(shard, person.user, DeviceId(device.id)));
-    if (!stored || !stored->has_push()) continue;
-    const auto record = row<records::Record>(store, shard::push_queue_key(shard, person.user, DeviceId(device.id)));
-    absl::StrAppend(&person.pushes, "  push to ", person.handle, "'s device ", device.id, " (", device.name,
-                    "): ", queue_text(record.value_or(records::Record()).push_queue(), *conversation_, event_->seq()),
-                    mute_text(settings, event_->time_ms()), quiet_text(account, event_->time_ms()),
-                    service_text(stored->push()), "\n");
-  }
-}
-
-std::string Why::name_of(UserId user) const {
-  const auto person = std::find_if(people_.begin(), people_.end(), [&](const Person& p) { return p.user == user; });
-  return person == people_.end() || person->handle.empty() ? absl::StrCat("user ", user.value()) : person->handle;
-}
-
-std::string Why::what_of(const Person& person) const {
-  const std::uint64_t seq = event_->seq();
-  if (event_->sender() == person.user.value()) {
-    return "sent it";
-  }
-  if (person.is_withheld) {
-    return "is never told of it: the sender was blocked when it was sent";
-  }
-  if (person.read >= seq) {
-    return "has read it";
-  }
-  if (person.delivered >= seq) {
-    return "has it on a device, and has not read it";
-  }
-  if (person.known == 0) {
-    return "does not have it; ask the node that leads the user's shard";
-  }
-  if (person.devices.empty()) {
-    return "waits for a login: no device is logged in";
-  }
-  std::string devices;
-  for (const Device& device : person.devices) {
-    absl::StrAppend(&devices, devices.empty() ? "" : ", ", device.id, " (", device.name, ", seen in the hour of ",
-                    time_text(device.last_seen_ms), ")");
-  }
-  if (!person.nodes.empty()) {
-    return absl::StrCat("is connected at ", nodes_text(person.nodes, own_),
-                        person.head < seq ? ", and is about to hear of it" : ", and has not confirmed it yet",
-                        "; devices ", devices);
-  }
-  return absl::StrCat(person.known == 2 ? "is not connected"
-                                        : "does not have it; whether connected, the leader of the user's shard knows",
-                      "; devices ", devices);
-}
-
-std::string Why::text() const {
-  for (std::size_t i = 0; i < handles_.size(); i++) {
-    if (!users_[i]) {
-      return absl::StrCat("error this node knows no user named ", handles_[i], "\n");
-    }
-  }
-  if (known_ == 0) {
-    return "error this node has no messages of that conversation: it is empty, or you must run this command on a node "
-           "that stores it\n";
-  }
-  if (!event_) {
-    return absl::StrCat("error there is no message ", seq_, ": the last one is ", head_, "\n");
-  }
-  std::string out = absl::StrCat("message ", event_->seq(), " of ", conversation_->hex(), ", from ",
-                                 name_of(UserId(event_->sender())), "'s device ", event_->device(), ", accepted ",
-                                 time_text(event_->time_ms()), "\n");
-  std::vector<NodeId> complete;
-  std::vector<NodeId> others;
-  for (const ShardStanding::Replica& replica : standing_.replicas) {
-    (replica.has_everything ? complete : others).push_back(replica.node);
-  }
-  absl::StrAppend(&out, "on the disks of a majority; all of the log is at ", nodes_text(complete, own_));
-  if (!others.empty()) {
-    absl::StrAppend(&out, known_ == 2 ? "; the end of it is still to reach " : "; only the leader knows of ",
-                    nodes_text(others, own_));
-  }
-  absl::StrAppend(&out, standing_.leader ? "; led by " + nodes_text({standing_.leader}, own_) : "; without a leader",
-                  "\n");
-  std::size_t told = 0;
-  std::size_t have = 0;
-  for (const Person& person : people_) {
-    const bool has_it = event_->sender() == person.user.value() || person.delivered >= event_->seq();
-    have += has_it ? 1 : 0;
-    if ((people_.size() > 2 && has_it) || told == people_max) {
-      continue;
-    }
-    told++;
-    absl::StrAppend(&out, name_of(person.user), " ", what_of(person), "\n", person.pushes);
-  }
-  if (people_.size() > 2) {
-    absl::StrAppend(&out, have, " of ", people_.size(), " members have it\n");
-  }
-  return out;
+  return lines;
 }
 
 }  // namespace chasqui

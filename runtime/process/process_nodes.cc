@@ -12,6 +12,7 @@
 #include "runtime/backup/binding.h"
 #include "runtime/base/logging.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/operations/message_trace.h"
 #include "storage/durable_file.h"
 
 namespace chasqui {
@@ -317,15 +318,7 @@ void ProcessNodes::sum_stats(std::function<void(std::string)> done) {
 }
 
 void ProcessNodes::on_why(Why why, std::function<void(std::string)> done) {
-  look(std::make_shared<Why>(std::move(why)), 0, std::move(done));
-}
-
-void ProcessNodes::look(std::shared_ptr<Why> why, int pass, std::function<void(std::string)> done) {
-  if (pass == Why::passes) {
-    return done(why->text());
-  }
-  nodes_.at_each([why, pass](Reactor& reactor) { reactor.look(pass, *why); },
-                 [this, why, pass, done = std::move(done)] { look(why, pass + 1, done); });
+  trace_message(nodes_, std::move(why), std::move(done));
 }
 
 absl::Status ProcessNodes::listen_for_metrics() {

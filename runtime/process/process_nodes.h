@@ -89,7 +89,6 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   void on_reload() override;  // process_warnings.cc
   void on_external_work(const std::string& request, std::function<void(std::string)> done) override;
   void on_why(Why why, std::function<void(std::string)> done) override;
-  void look(std::shared_ptr<Why> why, int pass, std::function<void(std::string)> done);
 
   // ClusterAdminOwner
   [[nodiscard]] OwnPeer own_peer() const override;  // this and the next: process_changes.cc

@@ -302,6 +302,9 @@ void Reactor::carry_out(Now now) {
                 asked.mapped()(answer);
               }
             },
+            [this](const InspectAnswer& answer) {
+              if (const auto asked = inspections_.extract(answer.call)) asked.mapped()(answer);
+            },
             [this](const RefuseOlder& refuse) {
               // Two at most for each level, so that there is room.
               (void)format_writer_.submit([this, refuse] {

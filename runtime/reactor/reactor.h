@@ -137,10 +137,8 @@ class Reactor final : public ServerOwner, public AdminOwner {
   void replace_stores(std::vector<NodeStore> stores, std::function<void(const MapAnswer&)> done);
   void raise_level(bool is_trial, std::function<void(const MapAnswer&)> done);
   void change_map(const peer::MapWish& wish, std::function<void(const MapAnswer&)> done);
-  void look(int pass, Why& why) {
-    node_.write_rows();
-    why.look(pass, node_, seat_.node, store_.store(), store_.format().shards);
-  }
+  void inspect(ShardId shard, const peer::ApiQuery& query, std::function<void(const InspectAnswer&)> done);
+  [[nodiscard]] std::optional<std::string> stored_row(const std::string& key) const { return store_.store().get(key); }
 
  private:
   // ServerOwner and AdminOwner: from handlers, so they only take notes.
@@ -228,6 +226,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   NoteLog notes_;
   std::map<CallId, std::shared_ptr<RequestBody>> passwords_;  // the calls of this node that have a password
   std::unordered_map<std::uint64_t, std::function<void(const MapAnswer&)>> map_calls_;  // by call
+  std::map<CallId, std::function<void(const InspectAnswer&)>> inspections_;
   std::vector<Reactor*> siblings_{this};
   bool shares_limits_ = false;
   std::map<CallId, std::pair<Reactor*, CallId>> forwarded_;  // calls from siblings, with their origin and ID there

@@ -58,6 +58,12 @@ void Reactor::change_map(const peer::MapWish& wish, std::function<void(const Map
   inputs_.emplace_back(ChangeMapCall{call, wish.SerializeAsString()});
 }
 
+void Reactor::inspect(ShardId shard, const peer::ApiQuery& query, std::function<void(const InspectAnswer&)> done) {
+  const CallId call = server_.new_call();
+  inspections_[call] = std::move(done);
+  inputs_.emplace_back(InspectCall{call, shard, query.SerializeAsString()});
+}
+
 void Reactor::step_now(Input input) {
   const Now time = now();
   node_.step(time, std::move(input), outputs_);

@@ -142,6 +142,15 @@ class IoWriter {
     put(std::uint64_t{in.is_working});
   }
   void operator()(const ArchiveWanted& out) { put(out.shard.value()); }
+  void operator()(const InspectCall& in) {
+    put(in.call.value());
+    put(in.shard.value());
+    put(in.query);
+  }
+  void operator()(const InspectAnswer& out) {
+    put(out.call.value());
+    if (out.rows) put(*out.rows);
+  }
   void operator()(const RaiseLevelCall& in) { put(in.call.value()); }
   void operator()(const ChangeMapCall& in) {
     put(in.call.value());
