@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "core/base/keys.h"
 #include "core/shard/chat_row.h"
+#include "core/shard/group.h"
 #include "core/shard/push_queue.h"
 #include "core/wire/chat_settings.h"
 #include "net/peer/peer_hello.h"
@@ -113,6 +114,7 @@ class MessageReport {
     UserId user;
     std::uint64_t delivered = 0;
     std::uint64_t read = 0;
+    bool joined_later = false;
   };
 
   [[nodiscard]] std::vector<Person> members(const state::Header& header) const {
@@ -121,9 +123,18 @@ class MessageReport {
       for (const auto& member : header.members())
         people.push_back(
             {people.empty() ? conversation_.lower() : conversation_.higher(), member.delivered(), member.read()});
-    } else if (const auto marks = view_.row<state::GroupMarks>(keys::group_marks(shard_, conversation_))) {
-      for (int i = 0; i < marks->users_size(); i++)
-        people.push_back({UserId(marks->users(i)), marks->delivered(i), marks->read(i)});
+      return people;
+    }
+    // A member who has never confirmed a message has no watermarks.
+    const auto all =
+        view_.row<state::GroupMarks>(keys::group_marks(shard_, conversation_)).value_or(state::GroupMarks());
+    const auto group = view_.row<state::Group>(keys::group(shard_, conversation_)).value_or(state::Group());
+    for (const state::Member& member : group.members()) {
+      const UserId user(member.user());
+      const Seq seq(event_.seq());
+      const shard::MemberMarks marks =
+          shard::sees(member.intervals(), seq) ? shard::marks_of(all, user) : shard::MemberMarks();
+      people.push_back({user, marks.delivered, marks.read, !shard::is_told(member, seq)});
     }
     return people;
   }
@@ -170,6 +181,7 @@ class MessageReport {
     if (event_.withheld()) return "is never told of it: the sender was blocked when it was sent";
     if (person.read >= event_.seq()) return "has read it";
     if (person.delivered >= event_.seq()) return "has it on a device, and has not read it";
+    if (person.joined_later) return "joined after it was sent";
 
     const ShardId home = home_of(person.user);
     if (view_.shards[home].source == ClusterView::Source::None)
