@@ -107,21 +107,6 @@ void print_recovery_point(const json::object& backup) {
   }
 }
 
-void print_status_warnings(const json::object& status) {
-  const auto warn = [](const std::string& message) {
-    std::fprintf(stderr, "warning: %s\n", printable(message).c_str());
-  };
-  const auto warn_if = [&warn](bool applies, const char* message) {
-    if (applies) warn(absl::StrCat(message, "; see docs/operating/durability.md"));
-  };
-  warn_if(flag_at(status, "store_damaged"), "this node's store is damaged");
-  warn_if(flag_at(status, "store_rebuilding"), "this node is rebuilding a damaged store");
-  warn_if(number_at(status, "shards_with_gaps") > 0, "a shard is missing rows on all replicas");
-  warn_if(flag_at(status, "clock_unconfirmed"),
-          "this node's clock is unconfirmed, so erasure of expired content is delayed");
-  for (const json::object& warning : objects_at(status, "warnings")) warn(string_at(warning, "message"));
-}
-
 // One line for each build that a running node has.
 void print_versions(const json::object& status) {
   std::map<std::string, std::vector<std::uint64_t>> nodes_by_build;
@@ -196,7 +181,8 @@ void print_status(const json::object& status) {
   if (flag_at(status, "awaits_upgrade")) std::puts("finalizing the upgrade waits for: chasqui cluster upgrade");
   if (const json::object* backup = object_at(status, "backup")) print_recovery_point(*backup);
   std::fflush(stdout);
-  print_status_warnings(status);
+  for (const std::string& warning : status_warning_texts(status))
+    std::fprintf(stderr, "warning: %s\n", printable(warning).c_str());
   if (const json::object* step = object_at(status, "next_step")) {
     std::fprintf(stderr, "next step: %s:\n  %s\n", printable(string_at(*step, "message")).c_str(),
                  printable(string_at(*step, "command")).c_str());
@@ -312,6 +298,20 @@ absl::StatusOr<json::object> act_on_cluster(const Options& options) {
 }
 
 }  // namespace
+
+std::vector<std::string> status_warning_texts(const json::object& status) {
+  std::vector<std::string> texts;
+  const auto warn_if = [&texts](bool applies, const char* message) {
+    if (applies) texts.push_back(absl::StrCat(message, "; see docs/operating/durability.md"));
+  };
+  warn_if(flag_at(status, "store_damaged"), "this node's store is damaged");
+  warn_if(flag_at(status, "store_rebuilding"), "this node is rebuilding a damaged store");
+  warn_if(number_at(status, "shards_with_gaps") > 0, "a shard is missing rows on all replicas");
+  warn_if(flag_at(status, "clock_unconfirmed"),
+          "this node's clock is unconfirmed, so erasure of expired content is delayed");
+  for (const json::object& warning : objects_at(status, "warnings")) texts.push_back(string_at(warning, "message"));
+  return texts;
+}
 
 void print_cluster_status(json::object status) {
   add_conclusions(status, "");

@@ -1,8 +1,8 @@
-// `chasqui doctor URL` checks a deployment as a client sees it. Only the check of the TURN relay needs a login,
-// which is used only if it belongs to that URL.
+// `chasqui doctor URL` checks a deployment as a client sees it. It claims only what it has checked, and names what it
+// has skipped. It contacts no Chasqui server but that URL, and uses a login only if it belongs to that URL.
 #include <algorithm>
 #include <boost/json.hpp>
-#include <cstdio>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,7 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "cli/admin/doctor_cluster.h"
+#include "cli/admin/doctor_report.h"
 #include "cli/admin/http_probe.h"
+#include "cli/admin/signed_url_probe.h"
 #include "cli/admin/turn_probe.h"
 #include "cli/commands/api_client.h"
 #include "cli/commands/commands.h"
@@ -28,12 +31,6 @@
 
 namespace chasqui::cli {
 namespace {
-
-struct Diagnosis {
-  std::string detail;
-  std::string fix = {};  // empty if the check passed
-  bool is_skipped = false;
-};
 
 boost::json::object probe_json(const ProbeResult& result) {
   boost::system::error_code error;
@@ -62,41 +59,50 @@ std::string ca_file_for(Options options, const net::Endpoint& server) {
   return servers.ok() ? servers->current().ca_file : options.ca_file;
 }
 
-bool is_logged_in_at(const Options& options, const net::Endpoint& server) {
-  if (!has_stored_login(options.home)) return false;
+std::optional<Login> login_at(const Options& options, const net::Endpoint& server) {
+  if (!has_stored_login(options.home)) return std::nullopt;
   const absl::StatusOr<Home> home = Home::open(options.home);
   const absl::StatusOr<Login> login = home.ok() ? read_login(*home) : home.status();
-  if (!login.ok()) return false;
+  if (!login.ok()) return std::nullopt;
   const std::vector<std::string> urls = absl::StrSplit(login->server, ',');
-  return std::ranges::any_of(urls, [&server](const std::string& url) {
+  const bool belongs = std::ranges::any_of(urls, [&server](const std::string& url) {
     const absl::StatusOr<net::Endpoint> stored = net::parse_endpoint(url);
     return stored.ok() && stored->url() == server.url();
   });
+  return belongs ? std::optional(*login) : std::nullopt;
+}
+
+bool uses_admin_socket(const Options& options) {
+  return options.admin.has_data_directory || !options.out.empty();
 }
 
 class Doctor {
  public:
-  Doctor(const Options& options, net::Endpoint server) : options_(options), server_(std::move(server)) {}
+  Doctor(const Options& options, net::Endpoint server, DoctorReport& report)
+      : options_(options), server_(std::move(server)), report_(report), login_(login_at(options, server_)) {
+    options_.server = server_.url();  // instead of --server, or the first of the login's servers
+  }
 
-  int run() {
+  void run() {
     const ProbeResult first = probe({"/readyz"});
     verifies_certificate_ = !first.is_certificate_error;  // the other checks are still useful
     const ProbeResult ready = verifies_certificate_ ? first : probe({"/readyz"});
     if (record("connection", connection(ready))) {
       record("certificate", certificate(first));
       record("readiness", readiness(ready));
-      if (record("websocket", websocket())) record("origin", origin());
+      const bool upgrades = record("websocket", websocket());
+      record("origin", upgrades ? origin() : Diagnosis::skipped("this check needs a WebSocket."));
       diagnose();
       check_relays();
+      if (!uses_admin_socket(options_)) check_cluster();
+    } else {
+      record("remaining", Diagnosis::skipped("all other checks of this URL need a connection."));
     }
     // The values are not shown, because they can contain a password.
     if (const std::vector<std::string> names = curl::proxy_variables_set(); !names.empty()) {
       record("proxy_variables",
              {absl::StrCat("chasqui connects directly, and ignores ", absl::StrJoin(names, ", "), ".")});
     }
-    if (options_.json)
-      std::puts(boost::json::serialize(boost::json::object{{"ok", passed_}, {"checks", checks_}}).c_str());
-    return passed_ ? exit_done : exit_refused;
   }
 
  private:
@@ -105,20 +111,32 @@ class Doctor {
     return http_probe(server_, request, options_.timeout_s);
   }
 
-  bool record(const char* name, const Diagnosis& diagnosis) {
-    const bool passed = diagnosis.fix.empty();
-    passed_ = passed_ && passed;
-    checks_.push_back({{"name", name}, {"ok", passed}, {"detail", diagnosis.detail}, {"fix", diagnosis.fix}});
-    if (diagnosis.is_skipped) checks_.back().as_object()["skipped"] = true;
-    if (options_.json) return passed;
-    std::printf("%-4s  %-17s  %s\n",
-                diagnosis.is_skipped ? "skip"
-                : passed             ? "ok"
-                                     : "FAIL",
-                name, printable(diagnosis.detail).c_str());
-    if (!passed) std::printf("      Fix: %s\n", printable(diagnosis.fix).c_str());
-    std::fflush(stdout);
-    return passed;
+  bool record(const char* name, const Diagnosis& diagnosis) { return report_.record(name, diagnosis); }
+
+  // Returns null, and records the check as skipped, if there is no login or if it must not be sent.
+  const Login* login_for(const char* check) {
+    if (login_ && verifies_certificate_) return &*login_;
+    record(check, Diagnosis::skipped(login_ ? "your login is sent only to a server with a valid certificate."
+                                            : "log in at this URL with `chasqui login`, and run this command again."));
+    return nullptr;
+  }
+
+  [[nodiscard]] absl::StatusOr<boost::json::object> call(const char* method, const char* path) const {
+    const absl::StatusOr<ApiClient> client = ApiClient::logged_in(options_);
+    return client.ok() ? client->call(method, path) : client.status();
+  }
+
+  // The status is not public, because its warnings can name people, addresses and weaknesses.
+  void check_cluster() {
+    const absl::StatusOr<boost::json::object> health =
+        login_ ? call("GET", "/v1/admin/health") : absl::PermissionDeniedError("");
+    if (const boost::json::object* status = health.ok() ? object_at(*health, "cluster") : nullptr)
+      return check_cluster_status(*status, report_);
+    const std::string advice =
+        absl::IsPermissionDenied(health.status())
+            ? "Log in at this URL as an administrator, or pass --data-dir on a node."
+            : absl::StrCat("The request failed (", health.status().message(), "). Pass --data-dir on a node.");
+    record("cluster", Diagnosis::skipped("other nodes and regions, and the status warnings. " + advice));
   }
 
   static Diagnosis connection(const ProbeResult& ready) {
@@ -150,7 +168,8 @@ class Doctor {
   }
 
   static Diagnosis readiness(const ProbeResult& ready) {
-    if (ready.status == 200) return {"Every shard has a leader."};
+    if (ready.status == 200)
+      return {"The responding node is ready, and knows leaders for the shards of its own region."};
     return {"The server is not ready: " + boost::json::serialize(probe_json(ready).at("reasons")),
             "Run chasqui cluster status on a node, and start the nodes that are down."};
   }
@@ -192,6 +211,7 @@ class Doctor {
     if (!probe_json(result).contains("time_ms")) {
       record("diagnostics", {absl::StrCat("/v1/diagnostics failed: ", probe_outcome(result), "."),
                              "Upgrade the server, and let the proxy pass this path."});
+      record("remaining", Diagnosis::skipped("the body limit, the forwarded address, the clock and the bucket."));
       return;
     }
     record("body_limit", body_limit());
@@ -201,13 +221,24 @@ class Doctor {
     record("clock", {absl::StrCat("The server's clock differs from this machine's by ", skew_s, " s."),
                      skew_s < 5 ? "" : "Enable time synchronization (NTP) on all nodes and on this machine."});
     const boost::json::object seen = probe_json(result);
-    if (seen.contains("object_store")) record("object_store", object_store(string_at(seen, "object_store")));
-    if (seen.contains("direct_url")) record("direct_transfers", direct_transfers(string_at(seen, "direct_url")));
+    if (!seen.contains("object_store")) {
+      record("object_store", Diagnosis::skipped("the node reports no bucket for attachments."));
+      return;
+    }
+    record("object_store", object_store(string_at(seen, "object_store")));
+    if (seen.contains("direct_url")) {
+      record("direct_transfers", direct_transfers(string_at(seen, "direct_url")));
+      if (const Login* login = login_for("signed_url"))
+        record("signed_url", probe_signed_url(server_, *login, options_.timeout_s));
+    } else if (string_at(seen, "object_store") != "ok") {
+      for (const char* check : {"direct_transfers", "signed_url"})
+        record(check, Diagnosis::skipped("the node's own test of the bucket must succeed first."));
+    }
   }
 
   static Diagnosis object_store(const std::string& state) {
     if (state == "ok") return {"The node's last test of the attachments' bucket succeeded."};
-    if (state == "unknown") return {"Not checked: the node has just started. Run this command again.", "", true};
+    if (state == "unknown") return Diagnosis::skipped("the node has just started. Run this command again.");
     return {"The node reports a problem with the attachments' bucket.",
             "Run chasqui cluster status on a node, and follow its warning."};
   }
@@ -229,7 +260,7 @@ class Doctor {
     }
     const std::string allowed = result.header("access-control-allow-origin");
     if (result.status / 100 == 2 && (allowed == page || allowed == "*"))
-      return {absl::StrCat("This client reaches the bucket, which allows uploads from ", page, ".")};
+      return {absl::StrCat("This client reaches the bucket, whose CORS rule allows uploads from ", page, ".")};
     return {absl::StrCat("The bucket ", bucket, " does not allow uploads from a browser at ", page, "."),
             "Add the CORS rule of docs/operating/object_storage.md to the bucket."};
   }
@@ -271,14 +302,11 @@ class Doctor {
   }
 
   void check_relays() {
-    if (!flag_at(probe_json(probe({"/v1/settings"})), "calls")) return;
-    if (!is_logged_in_at(options_, server_)) {
-      record("relay", {"Not checked: log in at this URL with `chasqui login`, and run this command again.", "", true});
-      return;
-    }
-    const absl::StatusOr<ApiClient> client = ApiClient::logged_in(options_);
-    const absl::StatusOr<boost::json::object> relay =
-        client.ok() ? client->call("POST", "/v1/calls/relay") : client.status();
+    const ProbeResult settings = probe({"/v1/settings"});
+    if (settings.status != 200)
+      record("relay", Diagnosis::skipped(absl::StrCat("/v1/settings failed: ", probe_outcome(settings), ".")));
+    if (!flag_at(probe_json(settings), "calls") || login_for("relay") == nullptr) return;
+    const absl::StatusOr<boost::json::object> relay = call("POST", "/v1/calls/relay");
     const boost::json::value* urls = relay.ok() ? relay->if_contains("urls") : nullptr;
     if (urls == nullptr || !urls->is_array()) {
       record("relay", {absl::StrCat("The server gave no credentials: ", relay.status().message(), "."),
@@ -308,25 +336,35 @@ class Doctor {
             is_reachable ? "" : "That address is private. Set external-ip in coturn's configuration."};
   }
 
-  const Options& options_;
+  Options options_;
   net::Endpoint server_;
-  boost::json::array checks_;
+  DoctorReport& report_;
+  std::optional<Login> login_;
   bool verifies_certificate_ = true;
-  bool passed_ = true;
 };
 
 }  // namespace
 
 int run_doctor(const Options& options) {
   const std::string url(absl::StripAsciiWhitespace(options.who));
-  absl::StatusOr<net::Endpoint> server =
-      net::parse_endpoint(url.find("://") == std::string::npos ? "https://" + url : url);
-  if (!server.ok()) {
-    report(usage_error(std_view(server.status().message())));
+  DoctorReport results(options.json);
+  if (!url.empty()) {
+    absl::StatusOr<net::Endpoint> server =
+        net::parse_endpoint(url.find("://") == std::string::npos ? "https://" + url : url);
+    if (!server.ok()) {
+      report(usage_error(std_view(server.status().message())));
+      return exit_usage;
+    }
+    server->ca_file = ca_file_for(options, *server);
+    Doctor(options, *std::move(server), results).run();
+  } else if (uses_admin_socket(options)) {
+    results.record("connection", Diagnosis::skipped("how clients reach the server. Pass the URL that users open."));
+  } else {
+    report(usage_error("there is nothing to check: pass a URL, or on a node --data-dir DIR or --bundle FILE"));
     return exit_usage;
   }
-  server->ca_file = ca_file_for(options, *server);
-  return Doctor(options, *std::move(server)).run();
+  if (uses_admin_socket(options)) check_local_node(options, results);
+  return results.finish();
 }
 
 }  // namespace chasqui::cli

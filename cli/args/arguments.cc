@@ -249,6 +249,27 @@ int print_help_topic(const Options& options) {
   return exit_done;
 }
 
+void add_doctor_command(CLI::App& grammar, Options& options) {
+  CLI::App* doctor = add_command(grammar, options, Command::Doctor, "doctor",
+                                 "Check a deployment and explain how to fix each failure");
+  doctor->add_option("URL", options.who, "The address that users open, such as https://chat.example.org");
+  const auto use_socket = [&options](const std::string& directory) {
+    options.data_directory = directory;
+    options.admin.has_data_directory = true;
+  };
+  doctor
+      ->add_option_function<std::string>("--data-dir", use_socket,
+                                         "Check the cluster through the node with this data directory")
+      ->type_name("DIR");
+  doctor
+      ->add_option("--bundle", options.out,
+                   "Save a node's status, settings and metrics for a bug report, without secrets or names")
+      ->check([](const std::string& path) { return std::string(path.empty() ? "the file name is empty" : ""); })
+      ->type_name("FILE");
+  doctor->footer("With --bundle, run this command on a node. --data-dir then defaults to " + options.data_directory +
+                 ".");
+}
+
 }  // namespace
 
 CLI::App* add_command(CLI::App& grammar, Options& options, Command command, const char* name, const char* description) {
@@ -291,10 +312,7 @@ std::unique_ptr<CLI::App> make_grammar(Options& options) {
   add_command(*grammar, options, Command::None, "backup", "Create, list, verify, prune or restore backups of a server")
       ->add_option("ACTION", options.who, "One of create, list, verify, prune and restore")
       ->check(CLI::IsMember({"create", "list", "verify", "prune", "restore"}));
-  add_command(*grammar, options, Command::Doctor, "doctor",
-              "Check a deployment from outside and explain how to fix each failure")
-      ->add_option("URL", options.who, "The address that users open, such as https://chat.example.org")
-      ->required();
+  add_doctor_command(*grammar, options);
 
   CLI::App* completion =
       add_command(*grammar, options, Command::Completion, "completion", "Print a shell completion script");

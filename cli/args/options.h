@@ -197,7 +197,7 @@ struct Options {
   std::uint32_t threads = 0;       // cluster join; 0: as many as the inviting node
   bool is_undone = false;          // cluster drain
   bool is_trial = false;
-  std::string out;                 // folder
+  std::string out;                 // a folder, or the file of doctor --bundle
   std::vector<std::string> files;  // send: that go with it
   std::string piped_name;          // send: the name of an attachment that is read from a pipe
   GroupOptions group;

@@ -88,7 +88,9 @@ enum class Access : std::uint8_t {
   X(get_backup_info, "GET", "/v1/admin/node/backup", Operator, Empty, NodeBackup, 200,                             \
     "Get this node's backup settings and progress")                                                                \
   X(create_checkpoints, "POST", "/v1/admin/node/checkpoints", Operator, Empty, NodeBackup, 201,                    \
-    "Create a checkpoint of each of this node's stores for a backup")
+    "Create a checkpoint of each of this node's stores for a backup")                                              \
+  X(get_bundle, "GET", "/v1/admin/node/bundle", Operator, Empty, JsonObject, 200,                                  \
+    "Get this node's status, settings and metrics for a bug report, without secrets or names")
 
 enum class Operation : std::uint8_t {
 #define CHASQUI_API_ROUTE(name, ...) name,

@@ -9,6 +9,7 @@
 #include "net/clock.h"
 #include "runtime/cluster/bucket_warnings.h"
 #include "runtime/formats/json_codec.h"
+#include "runtime/operations/diagnostic_bundle.h"
 
 namespace chasqui {
 namespace {
@@ -87,6 +88,18 @@ void ClusterAdmin::get_stats(const api::Empty& /*request*/, const Respond<api::J
     api::JsonObject stats;
     stats.set_text(json_text);
     respond(stats);
+  });
+}
+
+void ClusterAdmin::get_bundle(const api::Empty& request, const Respond<api::JsonObject>& respond) {
+  get_cluster(request, [this, respond](const absl::StatusOr<api::ClusterStatus>& status) {
+    CHASQUI_ASSERT(status.ok(), "the status is available in any state of the cluster");
+    owner_.gather([this, respond, cluster = *status](const Metrics::Stats& stats) {
+      api::JsonObject bundle;
+      bundle.set_text(
+          boost::json::serialize(diagnostic_bundle(api::to_json(cluster), config_, Metrics::families(stats))));
+      respond(bundle);
+    });
   });
 }
 

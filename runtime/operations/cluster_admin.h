@@ -23,6 +23,7 @@
 #include "runtime/config/config.h"
 #include "runtime/operations/backup_driver.h"
 #include "runtime/operations/local_nodes.h"
+#include "runtime/telemetry/metrics.h"
 
 namespace chasqui {
 
@@ -45,6 +46,7 @@ class ClusterAdminOwner {
   [[nodiscard]] virtual StatusWarnings warnings() const = 0;  // about certificates and settings
   // Calls `done` with the statistics of the process as a JSON object.
   virtual void sum_stats(std::function<void(std::string)> done) = 0;
+  virtual void gather(std::function<void(Metrics::Stats)> done) = 0;  // the same, before they are summed
 
  protected:
   ~ClusterAdminOwner() = default;

@@ -158,7 +158,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   void announce();
   [[nodiscard]] absl::Status listen_for_metrics();
   // Of each node, and of the links to other processes.
-  void gather(std::function<void(Metrics::Stats)> done);
+  void gather(std::function<void(Metrics::Stats)> done) override;
 
   const Config config_;
   std::shared_ptr<TlsContext> tls_;

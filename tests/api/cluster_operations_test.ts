@@ -60,6 +60,7 @@ test('a_standalone_server_gives_the_same_results_both_ways', async (t) => {
   const stats = await operator.call('get_stats');
   assert.equal(stats['nodes'], 2);
   assert.deepEqual(Object.keys(await printed(server, 'stats')), Object.keys(stats));
+  assert.deepEqual(Object.keys(await operator.call('get_bundle')), ['time_ms', 'status', 'settings', 'metrics']);
 
   await sameRefusal(server, 'verify-status', 'get_verification', {}, 404);
   assertHas(await printed<Output<'start_verification'>>(server, 'verify'), { shards: 6, disks: 2 });

@@ -460,6 +460,7 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   start_verification: unscoped([], 200),
   get_verification: unscoped([], 200),
   get_stats: unscoped([], 200),
+  get_bundle: unscoped([], 200),
   confirm_clock: unscoped([], 200),
   get_backup_info: unscoped([], 200),
   create_checkpoints: unscoped([], 201),

@@ -91,6 +91,7 @@ test('uploads carry a signed checksum if the bucket demands one', async () => {
   const { conversation } = await sendDirectly(700_000);
   assert(proxy.seen('PUT').some(({ url }) => url.includes('SignedHeaders=content-length%3Bcontent-md5%3Bhost')));
   assert.deepEqual(await (await postUpload({ conversation, direct: '1' })).json(), { direct_needs_md5: true });
+  assert.match(await chasqui('ana', 'doctor', server.url).catch((error) => error.stdout), /^ok +signed_url/m);
 });
 
 test('a file whose copy keeps failing goes through the node', async () => {

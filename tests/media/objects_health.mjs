@@ -18,7 +18,7 @@ const { world, store, proxy, restart, send, saved } = await startFaultyBucket(no
 beforeEach(() => proxy.clear());
 
 const cluster = (...words) => run('chasqui', 'cluster', ...words, '--data-dir', node.data);
-const doctor = () => run('chasqui', '--home', join(world.folder, 'nobody'), 'doctor', node.url);
+const doctor = (who = 'nobody') => run('chasqui', '--home', join(world.folder, who), 'doctor', node.url);
 const warnings = async (code) =>
   JSON.parse((await cluster('status', '--json')).stdout).warnings.filter((one) => one.code === code);
 const warningNodes = async (code) => (await warnings(code)).flatMap((one) => one.nodes).length;
@@ -73,6 +73,16 @@ test('doctor notices a missing CORS rule', async () => {
   await assert.rejects(doctor(), { code: 1, stdout: /FAIL +direct_transfers.*\n.*CORS rule/ });
 });
 
+test('doctor tries a signed URL if it has a login, and never prints it', async () => {
+  assert.match((await doctor()).stdout, /^skip +signed_url/m);
+  assert.match((await doctor('carla')).stdout, /^ok +signed_url/m);
+  proxy.rule = ({ url }) => (url.includes('X-Amz-Signature') ? s3Error(403, 'SignatureDoesNotMatch') : undefined);
+  const { code, stdout } = await doctor('carla').catch((error) => error);
+  assert.equal(code, 1);
+  assert.match(stdout, /^ok +direct_transfers.*\nFAIL +signed_url.*HTTP 403/m);
+  assert.doesNotMatch(stdout, /X-Amz/);
+});
+
 test('an outage is reported as one, is no evidence of damage, and clears', async () => {
   for (const rule of [({ method }) => (method === 'HEAD' ? 404 : undefined), () => 404, () => 503]) {
     proxy.rule = rule;
@@ -83,7 +93,7 @@ test('an outage is reported as one, is no evidence of damage, and clears', async
   }
   await until('all nodes warn', async () => (await warningNodes('object_store_failing')) === 3);
   assert.deepEqual([await metric('failing'), await metric('lost')], [1, 0]);
-  await assert.rejects(doctor(), { code: 1, stdout: /FAIL +object_store/ });
+  await assert.rejects(doctor(), { code: 1, stdout: /FAIL +object_store[^]*skip +signed_url/ });
   proxy.clear();
   await until('no node warns', async () => (await warningNodes('object_store_failing')) === 0);
   await cluster('verify');
