@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <iterator>
 #include <set>
+#include <utility>
 
+#include "absl/strings/str_replace.h"
 #include "core/shard/search_words.h"
 
 namespace chasqui::api {
@@ -135,6 +137,20 @@ std::vector<std::string> indexed_forms_of(char32_t point) {
   return {forms.begin(), forms.end()};
 }
 
+// The index stores ß as "ss" but keeps the capital ẞ, which can therefore replace any two letters of a run of s.
+std::vector<std::string> indexed_forms_of_s(std::size_t letters) {
+  std::vector<std::string> shorter;  // the forms of one letter less than `forms`
+  std::vector<std::string> forms{""};
+  for (std::size_t i = 0; i < letters; ++i) {
+    std::vector<std::string> longer;
+    longer.reserve(forms.size() + shorter.size());
+    for (const std::string& rest : forms) longer.push_back("s" + rest);
+    for (const std::string& rest : shorter) longer.push_back("ẞ" + rest);
+    shorter = std::exchange(forms, std::move(longer));
+  }
+  return forms;
+}
+
 }  // namespace
 
 std::string search_key(std::string_view text) {
@@ -144,8 +160,14 @@ std::string search_key(std::string_view text) {
 }
 
 std::vector<std::vector<std::string>> indexed_forms(std::string_view word) {
+  constexpr std::size_t run_letters_max = 6;  // The number of forms grows exponentially.
   std::vector<std::vector<std::string>> forms;
-  for (const char32_t point : decode_utf8(word)) forms.push_back(indexed_forms_of(point));
+  const std::u32string points = decode_utf8(absl::StrReplaceAll(std::string(word), {{"ẞ", "ss"}}));
+  for (std::u32string_view rest = points; !rest.empty();) {
+    const std::size_t run = std::min({rest.find_first_not_of(U's'), rest.size(), run_letters_max});
+    forms.push_back(run > 0 ? indexed_forms_of_s(run) : indexed_forms_of(rest.front()));
+    rest.remove_prefix(std::max<std::size_t>(run, 1));
+  }
   return forms;
 }
 

@@ -12,6 +12,7 @@ namespace chasqui::api {
 [[nodiscard]] std::string search_key(std::string_view text);
 
 // For each character of a result of shard::search_words(), the sorted forms that it can have in the directory's index.
+// A run of the letter s counts as one character. No form is a prefix of another form of the same character.
 [[nodiscard]] std::vector<std::vector<std::string>> indexed_forms(std::string_view word);
 
 }  // namespace chasqui::api

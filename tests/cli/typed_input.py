@@ -46,6 +46,17 @@ def searches_ignore_case_in_every_script(site: Organization) -> None:
 
 
 @scenario
+def searches_match_every_spelling_of_a_sharp_s(site: Organization) -> None:
+    site.open(config="[accounts]\ndirectory = true")
+    short, long = ["GROẞ", "Gross", "Groß"], ["GROẞSTADT", "Großstadt"]
+    for i, name in enumerate(short + long + ["Gros", "Grosz", "Grotte"]):
+        site.as_operator("user", "create", f"user{i}", "--name", name)
+    for typed, expected in [(name, short + long) for name in short] + [(name, long) for name in long]:
+        for command in (("directory",), ("admin", "user", "find")):
+            assert sorted(user["name"] for user in site.objects("ana", *command, typed)) == sorted(expected), typed
+
+
+@scenario
 def pages_of_a_search_list_each_spelling_once(site: Organization) -> None:
     site.open(config="[accounts]\ndirectory = true")
     matches = ["ԱՐԱՄ", "Արամ", "Արամ արամյան", "արԱմ", "արամ"]
