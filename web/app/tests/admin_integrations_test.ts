@@ -47,8 +47,12 @@ test('a_waiting_return_is_approved_and_the_name_of_a_leaver_is_released', async 
 
   await scim('PUT', `/${id}`, { active: false });
   await page.reload();
+  await admin.shows('reactivate the person at the identity provider');
+  assert.equal(await page.getByRole('button', { name: 'Restore' }).count(), 0);
   await admin.act('Release SCIM username');
   assert.notEqual((await scim('POST', '', { externalId: 'subject-2' })).id, id);
+  await admin.act('Unassign from SCIM');
+  await admin.act('Restore');
 });
 
 test('a_group_is_assigned_to_a_scim_client_and_taken_back', async () => {

@@ -65,6 +65,11 @@ export function AccountPage({ user, ...session }: Session & { user: string }): J
             'Password reset': resetMs && `${dateTime(resetMs)} (${actorName(account.password_reset_by)})`,
           }}
         />
+        {scim?.is_active === false && !scim.waiting && (
+          <p>
+            To restore this account, reactivate the person at the identity provider, or unassign it from SCIM first.
+          </p>
+        )}
         <p class="buttons">
           {actionsFor(account, session).map((action) => (
             <ActionButton key={action.title} action={action} />

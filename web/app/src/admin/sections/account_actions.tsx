@@ -195,5 +195,7 @@ export function actionsFor(account: Account, { me, settings }: Session): Action[
   if (account.scim?.is_active === false && !account.scim.waiting) actions.push(releaseScimName(account));
   if (account.id === me.id) return actions;
   if (isOrdinary) actions.push(changeRole(account));
-  return [...actions, account.is_suspended ? restore(account) : suspend(account), deleteAccount(account)];
+  if (!account.is_suspended) actions.push(suspend(account));
+  else if (account.scim?.is_active !== false) actions.push(restore(account));
+  return [...actions, deleteAccount(account)];
 }
