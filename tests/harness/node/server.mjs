@@ -31,6 +31,8 @@ export class Server {
   data = join(this.folder, 'data');
   /** The source address of readiness requests. */
   probeAddress = '127.0.0.1';
+  /** @type {Record<string, string>} Additional environment variables for the next start. */
+  environment = {};
 
   /** @type {ChildProcess | undefined} */
   #process;
@@ -126,7 +128,10 @@ export class Server {
     rmSync(listenFile, { force: true });
     const clock = { LD_PRELOAD: programPath('libshifted_clock.so'), CHASQUI_CLOCK_SHIFT_S: String(clockShiftS) };
     const args = ['--config', config, '--data-dir', this.data];
-    this.#process = start(this.name, programPath('chasquid'), args, clockShiftS ? clock : {});
+    this.#process = start(this.name, programPath('chasquid'), args, {
+      ...this.environment,
+      ...(clockShiftS ? clock : {}),
+    });
     await this.#until('listens', () => existsSync(listenFile));
   }
 

@@ -72,13 +72,15 @@ export class ConsoleDriver {
   }
 
   // Checks the accessibility and the width of the view, on a phone in dark mode and on a laptop in light mode.
-  async checkView(name: string): Promise<void> {
+  // The screenshots start at `top`.
+  async checkView(name: string, top?: Locator): Promise<void> {
     for (const [colorScheme, width] of [
       ['dark', 360],
       ['light', 1280],
     ] as const) {
       await this.page.emulateMedia({ colorScheme });
       await this.page.setViewportSize({ width, height: 800 });
+      await top?.evaluate((element) => element.scrollIntoView());
       await this.visitor.picture(`admin_${name}_${colorScheme}`);
       await this.visitor.isAccessible(`${name}, ${colorScheme}`);
       const overflowing = await this.page

@@ -64,14 +64,14 @@ test('the_graphs_follow_the_traffic_of_each_node_that_responds', async () => {
     scopes: ['messages:write'],
   });
   for (let i = 0; i < 5; i++) assert.equal((await sendMessage(first, token, 'ana')).status, 201);
-  await admin.shows(/[1-9]/, peak('Messages per second', 1));
+  await admin.shows(/[1-9]/, peak('Messages accepted', 1));
   await admin.shows(/\d ms/, peak('Mean time to accept', 1));
 
   // Sends the next polls to another node, as a load balancer would.
   await ana.page.route('**/v1/admin/health', async (route) =>
     route.fulfill({ response: await route.fetch({ url: `${second.url}/v1/admin/health` }) }),
   );
-  await admin.shows(/^0$/, peak('Messages per second', 2));
+  await admin.shows(/^0$/, peak('Messages accepted', 2));
   await ana.page.unrouteAll({ behavior: 'wait' });
   await ana.click('Pause updates');
   await peak('Free disk space', 2).scrollIntoViewIfNeeded();

@@ -17,6 +17,10 @@ export function count(value: number, noun: string): string {
   return `${number(value)} ${noun}${value === 1 ? '' : 's'}`;
 }
 
+export function milliseconds(value: number): string {
+  return value < 0.1 ? `<${number(0.1)} ms` : `${number(value < 100 ? value : Math.round(value))} ms`;
+}
+
 export function bytes(value: number): string {
   const units = ['B', 'kB', 'MB', 'GB', 'TB'];
   const power = Math.min(Math.floor(Math.log10(Math.max(value, 1)) / 3), units.length - 1);

@@ -2,11 +2,10 @@
 import type { JSX } from 'preact';
 
 import { period } from '../format.js';
-import { seriesOf, type Metric, type Point, type Sample } from './series.js';
+import type { Point, Series } from './series.js';
 
 const minuteMs = 60_000;
-const gapMsMax = 30_000; // Points that are further apart are not connected.
-const lineStyles = 5; // defined in health.css
+export const lineStyles = 5; // defined in health.css
 
 const valuesOf = (points: Point[]): number[] => points.flatMap(({ value }) => value ?? []);
 const lineClass = (index: number): string => `line line-${index % lineStyles}`;
@@ -17,11 +16,23 @@ function axisMax(peak: number): number {
   return magnitude * ([1, 2, 5].find((factor) => factor * magnitude > peak) ?? 10);
 }
 
-export function Graph({ metric, samples }: { metric: Metric; samples: Sample[] }): JSX.Element {
-  const series = seriesOf(samples, metric);
-  const endMs = samples.at(-1)?.timeMs ?? 0;
-  const spanMs = minuteMs * Math.max(1, Math.ceil((endMs - (samples[0]?.timeMs ?? 0)) / minuteMs));
-  const top = axisMax(Math.max(0, ...series.flatMap(({ points }) => valuesOf(points))));
+export function peakOf(series: Series[]): number {
+  return Math.max(0, ...series.flatMap(({ points }) => valuesOf(points)));
+}
+
+interface Props {
+  title: string;
+  format: (value: number) => string;
+  series: Series[];
+  gapMsMax: number; // Points that are further apart are not connected.
+  peak?: number; // Graphs with the same peak have the same scale.
+}
+
+export function Graph({ title, format, series, gapMsMax, peak = peakOf(series) }: Props): JSX.Element {
+  const times = series.flatMap(({ points }) => points.map(({ timeMs }) => timeMs));
+  const endMs = Math.max(0, ...times);
+  const spanMs = minuteMs * Math.max(1, Math.ceil((endMs - Math.min(...times)) / minuteMs));
+  const top = axisMax(peak);
   const segment = ({ timeMs, value }: Point, index: number, points: Point[]): string => {
     if (value === undefined) return '';
     const position = `${100 - (100 * (endMs - timeMs)) / spanMs} ${100 - (100 * value) / top}`;
@@ -30,9 +41,9 @@ export function Graph({ metric, samples }: { metric: Metric; samples: Sample[] }
   };
   return (
     <div class="graph">
-      <h3>{metric.title}</h3>
+      <h3>{title}</h3>
       <div aria-hidden="true">
-        <small>{metric.format(top)}</small>
+        <small>{format(top)}</small>
         <svg class="plot" viewBox="0 0 100 100" preserveAspectRatio="none">
           <path d="M0 0H100M0 50H100M0 100H100" />
           {series.map(({ node, points }, index) => (
@@ -44,7 +55,7 @@ export function Graph({ metric, samples }: { metric: Metric; samples: Sample[] }
           <small>latest</small>
         </p>
       </div>
-      <table aria-label={metric.title}>
+      <table aria-label={title}>
         <thead>
           <tr>
             {['Node', 'Latest', 'Min', 'Max'].map((name) => (
@@ -66,7 +77,7 @@ export function Graph({ metric, samples }: { metric: Metric; samples: Sample[] }
                   {node}
                 </th>
                 {[points.at(-1)?.value, sorted[0], sorted.at(-1)].map((value, column) => (
-                  <td key={column}>{value === undefined ? '–' : metric.format(value)}</td>
+                  <td key={column}>{value === undefined ? '–' : format(value)}</td>
                 ))}
               </tr>
             );

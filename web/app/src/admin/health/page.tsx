@@ -6,15 +6,20 @@ import { useEffect, useState } from 'preact/hooks';
 import { fetchOnce } from '../api.js';
 import { age, errorText, exactTime, number } from '../format.js';
 import { Facts, Heading, Panel } from '../ui/elements.js';
+import { activitySample, type ActivitySample } from './activity.js';
+import { ActivityGraphs } from './activity_graphs.js';
 import { Graph } from './graph.js';
-import { metrics, withSample, type Sample } from './series.js';
+import { metrics, seriesOf, withSample, type Sample } from './series.js';
 import { isUp, lastBackup, problemsOf, servingNode, type Backup, type Health } from './status.js';
 import { Cells, Nodes, Shards } from './topology.js';
 
 const pollIntervalMs = 2_000;
 const responseMsMax = 10_000;
+const gapMsMax = 30_000; // Behind a load balancer, a node responds to only some of the polls.
 
-const samples = signal<Sample[]>([]); // They survive a visit to another section.
+// The samples survive a visit to another section.
+const samples = signal<Sample[]>([]);
+const activity = signal<ActivitySample[]>([]);
 
 interface Polled {
   health?: Health & { timeMs: number }; // The last successful response.
@@ -36,9 +41,12 @@ function useHealth(isPaused: boolean): Polled {
         if (!isCurrent) return;
         const timeMs = Date.now();
         samples.value = withSample(samples.value, { timeMs, node: servingNode(cluster), stats });
+        activity.value = withSample(activity.value, activitySample(timeMs, cluster.processes));
         setPolled({ health: { cluster, stats, timeMs } });
       } catch (error) {
-        if (isCurrent) setPolled(({ health }) => ({ health, error: errorText(error) }));
+        if (!isCurrent) return;
+        activity.value = withSample(activity.value, activitySample(Date.now(), []));
+        setPolled(({ health }) => ({ health, error: errorText(error) }));
       }
       isBusy = false;
     };
@@ -134,13 +142,14 @@ export function HealthPage(): JSX.Element {
       {health && (
         <>
           <Summary {...health} />
+          <ActivityGraphs cluster={health.cluster} samples={activity.value} />
           <Nodes cluster={health.cluster} />
           {health.cluster.cells && <Cells cells={health.cluster.cells} />}
           <Shards cluster={health.cluster} />
-          <Panel title="Live graphs" text="There is one line for each node that has responded to this page.">
+          <Panel title="Clients and resources" text="There is one line for each node that has responded to this page.">
             <div class="graphs">
               {metrics.map((metric) => (
-                <Graph key={metric.title} metric={metric} samples={samples.value} />
+                <Graph key={metric.title} {...metric} series={seriesOf(samples.value, metric)} gapMsMax={gapMsMax} />
               ))}
             </div>
           </Panel>

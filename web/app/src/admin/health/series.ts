@@ -1,6 +1,6 @@
 // Turns polled statistics into time series. Behind a proxy, successive polls may reach different nodes, whose counters
 // are unrelated, so each node has its own series.
-import { bytes, number } from '../format.js';
+import { bytes, milliseconds, number } from '../format.js';
 import type { Histogram, Stats } from './status.js';
 
 export const windowMs = 300_000;
@@ -14,6 +14,11 @@ export interface Sample {
 export interface Point {
   timeMs: number;
   value: number | undefined;
+}
+
+export interface Series {
+  node: number;
+  points: Point[];
 }
 
 export interface Metric {
@@ -40,19 +45,20 @@ function meanLatencyMs({ accepted_ms }: Stats, previous: Stats | undefined): num
 }
 
 export const metrics: Metric[] = [
-  { title: 'Messages per second', format: number, read: rateOf((stats) => observations(stats.accepted_ms)) },
-  { title: 'Mean time to accept a message', format: (ms) => `${number(ms)} ms`, read: meanLatencyMs },
+  { title: 'Messages accepted per second', format: number, read: rateOf((stats) => observations(stats.accepted_ms)) },
+  { title: 'Mean time to accept a message', format: milliseconds, read: meanLatencyMs },
   { title: 'Connected devices', format: number, read: (stats) => stats.sessions },
   { title: 'Limit rejections per second', format: number, read: rateOf((stats) => total(stats.limit_rejections)) },
   { title: 'Session and queue memory', format: bytes, read: (stats) => stats.memory_bytes },
   { title: 'Free disk space', format: bytes, read: (stats) => stats.disk_free_bytes },
 ];
 
-export function withSample(samples: Sample[], sample: Sample): Sample[] {
+// Appends `sample`, and drops the samples that have left the window.
+export function withSample<T extends { timeMs: number }>(samples: T[], sample: T): T[] {
   return [...samples.filter(({ timeMs }) => timeMs >= sample.timeMs - windowMs && timeMs < sample.timeMs), sample];
 }
 
-export function seriesOf(samples: Sample[], metric: Metric): { node: number; points: Point[] }[] {
+export function seriesOf(samples: Sample[], metric: Metric): Series[] {
   const nodes = [...new Set(samples.map(({ node }) => node))].sort((a, b) => a - b);
   return nodes.map((node) => {
     const own = samples.filter((sample) => sample.node === node);

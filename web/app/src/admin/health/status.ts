@@ -4,6 +4,14 @@
 // of the alert rules in packaging/prometheus/.
 import { age, count } from '../format.js';
 
+export type Stage = 'queue' | 'disk_sync' | 'replication' | 'apply' | 'delivery';
+
+// A node's means over five seconds.
+export interface Activity {
+  messages_per_second: number;
+  stage_ms?: Partial<Record<Stage, number>>; // A stage without messages is absent.
+}
+
 export interface ClusterNode {
   process: number;
   state: 'here' | 'linked' | 'new_store' | 'away';
@@ -16,6 +24,8 @@ export interface ClusterNode {
   leads: number;
   holds: number;
   awaits_repair?: boolean;
+  degraded?: string[]; // The resources that are much slower than those of its peers.
+  activity?: Activity; // Absent if the node has not reported, or runs an older version.
 }
 
 export interface Cell {
@@ -84,6 +94,14 @@ export interface Problem {
 const backupAgeMsMax = 1e12; // A larger value is a Unix time.
 
 export const isUp = ({ state }: ClusterNode): boolean => state === 'here' || state === 'linked';
+
+export const slowResources = (node: ClusterNode): string[] => (isUp(node) ? (node.degraded ?? []) : []);
+
+// Returns a text such as "slow disk and CPU", or an empty one if the node is not degraded.
+export function degradedText(node: ClusterNode): string {
+  const names = slowResources(node).map((resource) => (resource === 'cpu' ? 'CPU' : resource));
+  return names.length > 0 ? `slow ${new Intl.ListFormat('en').format(names)}` : '';
+}
 
 export function servingNode({ processes }: Cluster): number {
   return processes.find(({ state }) => state === 'here')?.process ?? 0;

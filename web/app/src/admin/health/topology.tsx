@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 
 import { count, number } from '../format.js';
 import { Badge, Panel, Table } from '../ui/elements.js';
-import { isUp, replicaState, shardNumbers, type Cell, type Cluster, type ClusterNode } from './status.js';
+import { degradedText, isUp, replicaState, shardNumbers, type Cell, type Cluster, type ClusterNode } from './status.js';
 
 const shownShardsMax = 1024;
 const replicaLabels = { good: 'All replicas reachable', warning: 'Replica unreachable', bad: 'No quorum' };
@@ -12,7 +12,15 @@ function nodeBadge(node: ClusterNode): JSX.Element {
   if (node.awaits_repair) return <Badge tone="bad">Damaged store</Badge>;
   if (!isUp(node)) return <Badge tone="bad">{node.state === 'new_store' ? 'New disk' : 'Unreachable'}</Badge>;
   if (node.standing === 'removed') return <Badge>Removed</Badge>;
-  return node.standing === 'drains' ? <Badge tone="warning">Draining</Badge> : <Badge tone="good">Up</Badge>;
+  const slow = degradedText(node);
+  const isDraining = node.standing === 'drains';
+  return (
+    <span class="pills">
+      {slow && <Badge tone="warning">{`Degraded: ${slow}`}</Badge>}
+      {isDraining && <Badge tone="warning">Draining</Badge>}
+      {!slow && !isDraining && <Badge tone="good">Up</Badge>}
+    </span>
+  );
 }
 
 export function Nodes({ cluster }: { cluster: Cluster }): JSX.Element {
