@@ -142,9 +142,11 @@ export interface components {
       state: 'founding' | 'open' | 'closed';
     };
     ClusterNode: {
+      activity?: components['schemas']['NodeActivity'];
       address: string;
       awaits_repair?: boolean;
       commit?: string;
+      degraded?: string[];
       holds: number;
       leads: number;
       process: number;
@@ -464,6 +466,11 @@ export interface components {
       role: 'member' | 'admin' | 'owner';
       user: components['schemas']['User'];
     };
+    NodeActivity: {
+      messages_per_second: number;
+      sample: number;
+      stage_ms: components['schemas']['StageMeans'];
+    };
     NodeBackup: {
       applied: {
         [key: string]: unknown;
@@ -730,6 +737,13 @@ export interface components {
       sso_name?: string;
       trust?: string;
     };
+    StageMeans: {
+      apply?: number;
+      delivery?: number;
+      disk_sync?: number;
+      queue?: number;
+      replication?: number;
+    };
     Tally: {
       next_cursor?: string;
       totals: components['schemas']['Total'][];
@@ -843,6 +857,7 @@ export type ManagedGroup = components['schemas']['ManagedGroup'];
 export type ManagedGroupPage = components['schemas']['ManagedGroupPage'];
 export type MapRescue = components['schemas']['MapRescue'];
 export type Member = components['schemas']['Member'];
+export type NodeActivity = components['schemas']['NodeActivity'];
 export type NodeBackup = components['schemas']['NodeBackup'];
 export type NodeChange = components['schemas']['NodeChange'];
 export type NodeInvitation = components['schemas']['NodeInvitation'];
@@ -877,6 +892,7 @@ export type ScimReturn = components['schemas']['ScimReturn'];
 export type ScimUser = components['schemas']['ScimUser'];
 export type ScimUserPage = components['schemas']['ScimUserPage'];
 export type ServerSettings = components['schemas']['ServerSettings'];
+export type StageMeans = components['schemas']['StageMeans'];
 export type Tally = components['schemas']['Tally'];
 export type Token = components['schemas']['Token'];
 export type Total = components['schemas']['Total'];
