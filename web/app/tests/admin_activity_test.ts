@@ -92,7 +92,7 @@ test('one_node_charts_the_traffic_and_the_stages_of_all_nodes', async () => {
 test('a_slow_disk_is_named_and_charted_until_it_recovers', async () => {
   disk.delaySyncs(300);
   await eventually(admin.row('Node 2'), /Degraded: slow disk/);
-  await admin.shows(/Needs attention.*(node 2.*disk|disk.*node 2)/i, page.locator('.verdict'));
+  await admin.shows(/Needs attention.*Node 2 has a slow disk/, page.locator('.verdict'));
   await admin.shows('Node 2: slow disk', panel);
   await admin.shows(/\d{3} ms/, peak(graph(stageTitles.disk_sync), 2));
   await admin.checkView('degraded', page.locator('.verdict'));
@@ -137,7 +137,7 @@ test('a_large_cluster_shows_its_degraded_and_slowest_nodes_and_any_others_on_req
     process: index + 1,
     state: 'linked',
     degraded: [],
-    activity: { messages_per_second: index, stage_ms: { apply: index } },
+    activity: { sample: 1, messages_per_second: index, stage_ms: { apply: index } },
     ...special[index + 1],
   }));
   await page.route('**/v1/admin/health', (route) => route.fulfill({ json: { cluster, stats } }));

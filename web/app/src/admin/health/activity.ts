@@ -1,6 +1,9 @@
 // The recent traffic and latency of every node, as the nodes report them to each other.
+import type { NodeActivity, StageMeans } from '../types.js';
 import type { Series } from './series.js';
-import { isUp, slowResources, type Activity, type ClusterNode, type Stage } from './status.js';
+import { isUp, slowResources, type ClusterNode } from './status.js';
+
+export type Stage = keyof StageMeans;
 
 export const stageTitles: Record<Stage, string> = {
   queue: 'Queueing',
@@ -13,7 +16,7 @@ export const stageTitles: Record<Stage, string> = {
 // The result of one poll. A node that is missing from `byNode` has a gap in its graphs.
 export interface ActivitySample {
   timeMs: number;
-  byNode: Map<number, Activity>;
+  byNode: Map<number, NodeActivity>;
 }
 
 // Omits unreachable nodes, whose last report is outdated.
@@ -27,7 +30,7 @@ export function activitySample(timeMs: number, nodes: ClusterNode[]): ActivitySa
 export function activitySeries(
   samples: ActivitySample[],
   nodes: ClusterNode[],
-  read: (activity: Activity) => number | undefined,
+  read: (activity: NodeActivity) => number | undefined,
 ): Series[] {
   return nodes.map(({ process }) => ({
     node: process,

@@ -4,9 +4,9 @@ import { useState } from 'preact/hooks';
 
 import { milliseconds, number } from '../format.js';
 import { Badge, Panel } from '../ui/elements.js';
-import { activitySeries, slowestFirst, stageTitles, type ActivitySample } from './activity.js';
+import { activitySeries, slowestFirst, stageTitles, type ActivitySample, type Stage } from './activity.js';
 import { Graph, lineStyles, peakOf } from './graph.js';
-import { degradedText, isUp, type Cluster, type ClusterNode, type Stage } from './status.js';
+import { degradedText, isUp, type Cluster, type ClusterNode } from './status.js';
 
 const gapMsMax = 10_000; // Two measurements of a node.
 const slowestLabel = 'Degraded and slowest nodes';
@@ -40,7 +40,7 @@ export function ActivityGraphs({ cluster, samples }: { cluster: Cluster; samples
   const traffic = activitySeries(samples, shown, (activity) => activity.messages_per_second);
   const stages = Object.entries(stageTitles).map(([stage, title]) => ({
     title,
-    series: activitySeries(samples, shown, ({ stage_ms }) => stage_ms?.[stage as Stage]),
+    series: activitySeries(samples, shown, ({ stage_ms }) => stage_ms[stage as Stage]),
   }));
   const peakMs = peakOf(stages.flatMap(({ series }) => series));
   return (

@@ -3,14 +3,7 @@
 // The console calls a process a node, as `chasqui cluster status` does. The thresholds for disks and backups are those
 // of the alert rules in packaging/prometheus/.
 import { age, count } from '../format.js';
-
-export type Stage = 'queue' | 'disk_sync' | 'replication' | 'apply' | 'delivery';
-
-// A node's means over five seconds.
-export interface Activity {
-  messages_per_second: number;
-  stage_ms?: Partial<Record<Stage, number>>; // A stage without messages is absent.
-}
+import type { NodeActivity } from '../types.js';
 
 export interface ClusterNode {
   process: number;
@@ -25,7 +18,7 @@ export interface ClusterNode {
   holds: number;
   awaits_repair?: boolean;
   degraded?: string[]; // The resources that are much slower than those of its peers.
-  activity?: Activity; // Absent if the node has not reported, or runs an older version.
+  activity?: NodeActivity; // Absent if the node has not reported, or runs an older version.
 }
 
 export interface Cell {
