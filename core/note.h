@@ -59,7 +59,7 @@ enum class NoteKind : std::uint8_t {
   ClockConfirmed,    // erasure has resumed
   NodeDegraded,      // a: the NodeResource, b: its delay in ms
   NodeRecovered,     // the node begins to take its shards back
-  LimitReached,      // a: the LimitId of the limit that rejected a request
+  LimitReached,      // a: the LimitId of the limit that rejected a request, b: the requesting user, or 0
 
 };
 
@@ -71,8 +71,8 @@ struct Note {
   std::uint64_t b = 0;
 };
 
-[[nodiscard]] inline Note limit_reached(LimitId limit) {
-  return {NoteKind::LimitReached, {}, {}, static_cast<std::uint64_t>(limit), 0};
+[[nodiscard]] inline Note limit_reached(LimitId limit, UserId user = {}) {
+  return {NoteKind::LimitReached, {}, {}, static_cast<std::uint64_t>(limit), user.value()};
 }
 
 }  // namespace chasqui

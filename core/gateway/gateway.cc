@@ -263,7 +263,7 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
   const auto passes = [&](std::optional<RateRefusal> refusal) {
     if (!refusal) return true;
     CHASQUI_MARK("rate_refused");
-    out.push_back(limit_reached(refusal->limit));
+    out.push_back(limit_reached(refusal->limit, session.user));
     refuse(now, session.id, frame.request_id(),
            {refusal->code(), std::move(refusal->message), refusal->retry_after_ms, OutboxSeq()}, out);
     return false;

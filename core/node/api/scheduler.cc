@@ -202,7 +202,6 @@ void TaskScheduler::run(Now now, Outputs& out) {
     if (task != tasks_.end()) resume(now, task->first, task->second, out);
   }
   if (context_.failed_logins.take_news()) wake_failure_writer();
-  for (const LimitId limit : std::exchange(context_.limits_reached, {})) out.emplace_back(limit_reached(limit));
 }
 
 void TaskScheduler::wake_failure_writer() {
@@ -221,6 +220,10 @@ void TaskScheduler::resume(Now now, TaskId id, Running& running, Outputs& out) {
   CHASQUI_ASSERT(running.open_queries == 0 && running.external == 0, "a task resumes only after its wait has ended");
   CHASQUI_ASSERT(!running.task.frame().done(), "a finished task is not resumed");
   running.call.resume_at.resume();
+  // A background job has no token, and the user for whom it works has not caused its load.
+  for (const LimitId limit : context_.limits_reached)
+    out.emplace_back(limit_reached(limit, running.call.input.token ? running.call.caller.id : UserId()));
+  context_.limits_reached.clear();
   api::Call::Wait wait = std::exchange(running.call.wait, {});
   if (auto* queries = std::get_if<api::Call::Queries>(&wait)) {
     ask(now, id, running, *queries, out);
