@@ -173,6 +173,20 @@ void HttpConnection::begin_request(const HttpRequest& request) {
   keep_alive_ = request.keep_alive();
   is_head_ = request.method() == http::verb::head;
   foreign_page_.clear();
+  CountedRequest& counted = counted_.emplace(CountedRequest{.begun_at = mono_now()});
+  for (const std::string_view method : {"GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"}) {
+    if (method == std_text(request.method_string())) counted.method = method;
+  }
+  if (const auto match = match_route(path_of(std_text(request.target())))) counted.route = match->route->path;
+}
+
+void HttpConnection::count_request(unsigned status) {
+  const MonoTime now = mono_now();
+  // A request that could not be parsed has not begun.
+  const CountedRequest request = std::exchange(counted_, std::nullopt).value_or(CountedRequest{.begun_at = now});
+  RequestTotals& totals = server_.request_counts_[{request.route, request.method, status}];
+  ++totals.count;
+  totals.time.ns += (now - request.begun_at).ns;
 }
 
 void HttpConnection::on_request(HttpRequest request) {
@@ -183,6 +197,7 @@ void HttpConnection::on_request(HttpRequest request) {
   if (server_.config_.has_api && is_api_path(path)) return on_api_request(std::move(request));
   if (auto file = answer_web_file(server_.config_.web, path, std_text(request[http::field::accept_encoding]),
                                   std_text(request[http::field::if_none_match]))) {
+    set_route("web");
     if (!is_get && !is_head_) return respond(method_not_allowed("GET, HEAD"));
     file->policy = policy_with(std::move(file->policy), server_.config_.addresses, server_.config_.file_origin);
     const std::string_view host = std_text(request[http::field::host]);
@@ -261,6 +276,7 @@ std::optional<HttpResponse> HttpConnection::refuse_upgrade(const HttpRequest& re
 }
 
 void HttpConnection::upgrade(HttpRequest request, std::string subprotocol) {
+  count_request(101);
   stream_.unread(reader_.take_rest());
   phase_ = Phase::Ended;
   set_standing(Standing::Unknown);
@@ -271,6 +287,7 @@ void HttpConnection::upgrade(HttpRequest request, std::string subprotocol) {
 }
 
 void HttpConnection::respond(const HttpResponse& response) {
+  count_request(response.status);
   if (standing_ == Standing::Polling) set_standing(Standing::Unknown);
   release_body();
   keep_alive_ = keep_alive_ && !response.close && !server_.is_stopping_ && reader_.state() != HttpReader::State::Failed;
@@ -364,6 +381,7 @@ void HttpConnection::end() {
     return;
   }
   phase_ = Phase::Ended;
+  if (counted_) count_request(abandoned_status);
   if (call_) {
     server_.abandon(std::exchange(call_, CallId()));
   }

@@ -26,6 +26,9 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
   void start(Duration wait);
   void admit_body(CallId call, UserId user);
   void hold(CallId call, Duration wait);
+  void set_route(std::string_view pattern) {
+    if (counted_) counted_->route = pattern;
+  }
   // http_exchange.cc: a request about files (exchange.h).
   void answer(CallId call, const HttpResponse& response);
   void read_body(CallId call);
@@ -73,6 +76,7 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
   void on_read(ErrorCode error, std::size_t bytes);
   void advance();  // by the state of the reader
   void begin_request(const HttpRequest& request);
+  void count_request(unsigned status);
   void on_request(HttpRequest request);
   void serve(const HttpRoute& route, HttpRequest request);
   // http_api.cc
@@ -107,6 +111,7 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
 
   std::array<char, 4096> in_;
   std::string out_;
+  std::optional<CountedRequest> counted_;
   BodyPiece out_piece_;
   MonoTime deadline_ = MonoTime::never();
   MonoTime begun_ = MonoTime::never();

@@ -190,6 +190,10 @@ void Server::hold(CallId call, Duration wait) {
   if (const auto connection = connection_of(call)) connection->hold(call, wait);
 }
 
+void Server::set_route(CallId call, std::string_view pattern) {
+  if (const auto connection = connection_of(call)) connection->set_route(pattern);
+}
+
 void Server::read_body(CallId call) {
   if (const auto connection = connection_of(call)) connection->read_body(call);
 }

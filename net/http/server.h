@@ -31,6 +31,7 @@
 #include "net/http/descriptor_budget.h"
 #include "net/http/exchange.h"
 #include "net/http/problem.h"
+#include "net/http/request_counts.h"
 #include "net/http/trusted_proxies.h"
 #include "net/http/turned_away.h"
 #include "net/http/web_files.h"
@@ -152,6 +153,8 @@ class Server {
   // The call is a long poll, which gets `wait` in addition to http_answer_ms. The owner bounds the number of such
   // calls. An exchange gets `wait` in addition to exchange_idle_ms.
   void hold(CallId call, Duration wait);
+  // Names the route under which an API call is counted. `pattern` has static storage.
+  void set_route(CallId call, std::string_view pattern);
   void read_body(CallId call);
   void write_body(CallId call, BodyPiece piece);
   void cut(CallId call);  // what was promised cannot be given: the other side must not take it for all
@@ -162,6 +165,7 @@ class Server {
 
   [[nodiscard]] std::size_t sessions() const { return sessions_.size(); }
   [[nodiscard]] std::size_t sockets_without_session() const { return https_.size(); }
+  [[nodiscard]] const RequestCounts& request_counts() const { return request_counts_; }
 
  private:
   friend class Connection;
@@ -219,6 +223,7 @@ class Server {
   absl::flat_hash_map<Address, TokenBucket> address_rates_;
   TokenBucket handshakes_;
   TurnedAway turned_away_;
+  RequestCounts request_counts_;
   Turns turns_;  // of those who were turned away
   MonoTime next_descriptor_warning_;
   bool is_stopping_ = false;

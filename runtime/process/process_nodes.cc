@@ -135,10 +135,12 @@ void ProcessNodes::run() {
     publish_address();
     gather_identity();
     backup_.start(is_first_start_);
+    fault_monitor_.look();
   });
 
   reactors_[0]->run();
   watchdog_.reset();
+  fault_monitor_.stop();
   if (files_.objects) {
     files_.objects->stop();
     files_.direct->stop();
@@ -255,9 +257,18 @@ void add_stats(json::object& total, const json::object& node) {
   }
 }
 
+namespace {
+
+void append_reactor_stats(Reactor& reactor, Metrics::Stats& all) {
+  all.push_back(reactor.stats());
+  add_stats(all.front(), reactor.request_stats());  // The number of series must not grow with the threads.
+}
+
+}  // namespace
+
 void ProcessNodes::gather(std::function<void(Metrics::Stats)> done) {
   const auto all = std::make_shared<Metrics::Stats>();
-  nodes_.at_each([all](Reactor& reactor) { all->push_back(reactor.stats()); },
+  nodes_.at_each([all](Reactor& reactor) { append_reactor_stats(reactor, *all); },
                  [this, all, done = std::move(done)] {
                    for (std::size_t place = 0; place < all->size(); place++) {
                      (*all)[place]["node"] = plan_.nodes[place].value();
@@ -266,6 +277,7 @@ void ProcessNodes::gather(std::function<void(Metrics::Stats)> done) {
                    (*all)[0]["push_attempts"] = integrations_->push_attempts();
                    add_warning_stats((*all)[0]);
                    backup_.add_stats((*all)[0]);
+                   fault_monitor_.add_stats((*all)[0]);
                    if (files_.objects) {
                      ObjectCounts& counts = files_.objects->counts();
                      (*all)[0]["object_store"] = {{"moved", counts.moved.load()},
@@ -281,9 +293,15 @@ void ProcessNodes::gather(std::function<void(Metrics::Stats)> done) {
                    }
                    if (has_peer_stats()) {
                      const PeerLinks::Stats links = exchange_->links().stats();
+                     // A large cluster keeps only the links between neighbours open.
+                     const auto missing = std::ranges::count_if(plan_.others, [this](const PeerProcess& other) {
+                       return !other.is_removed && plan_.is_neighbour(other.process) &&
+                              !exchange_->links().is_linked(other.process);
+                     });
                      all->push_back({{"node", plan_.nodes[0].value()},
                                      {"peer_links", links.links},
                                      {"peers", nodes_.peers()},
+                                     {"peer_links_expected", links.links + static_cast<std::uint64_t>(missing)},
                                      {"peer_lanes", links.lanes},
                                      {"peer_queued_bytes", links.queued_bytes},
                                      {"peer_dropped_frames", links.dropped_frames + exchange_->dropped_frames()},

@@ -42,6 +42,7 @@
 #include "runtime/media/file_store.h"
 #include "runtime/operations/backup_driver.h"
 #include "runtime/operations/cluster_admin.h"
+#include "runtime/operations/fault_monitor.h"
 #include "runtime/operations/local_nodes.h"
 #include "runtime/operations/store_layout.h"
 #include "runtime/reactor/reactor.h"
@@ -197,6 +198,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   const LocalNodes nodes_{plan_, map_, placement_, stores_, reactors_};
   BackupDriver backup_{config_, nodes_, [this] { return are_all_ready(); }};
   ClusterAdmin admin_{config_, nodes_, backup_, *this};
+  FaultMonitor fault_monitor_{nodes_, [this] { update_report(); }};
   std::unique_ptr<boost::asio::steady_timer> files_timer_;
   std::vector<std::thread> threads_;  // of all but the first
   std::atomic<std::size_t> ready_{0};

@@ -66,6 +66,7 @@ void ProcessNodes::update_report() {
   *report_.mutable_performance() = performance_.report();
   if (bucket_monitor_) *report_.mutable_object_store() = bucket_monitor_->report();
   secrets_.add_to(report_);
+  *report_.mutable_faults() = fault_monitor_.faults();
   report_.set_identity(identity_->get().SerializeAsString());
   if (exchange_) exchange_->links().set_report(report_);
 }

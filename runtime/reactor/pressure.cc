@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
+#include "net/clock.h"
 #include "storage/sizing.h"
 
 namespace chasqui {
@@ -54,7 +56,12 @@ Pressure PressureWatch::look() {
     failed_(disk.status());
     return last_;
   }
-  return {*disk, store_.store().behind(store_.store().load())};
+  const storage::StoreLoad load = store_.store().load();
+  const MonoTime time = mono_now();
+  const std::int64_t elapsed_ms = time.ms() - std::exchange(looked_at_, time).ms();
+  if (last_.store_behind) behind_ms_ += elapsed_ms;
+  if (std::exchange(was_stalled_, load.slowed)) stalled_ms_ += elapsed_ms;
+  return {*disk, store_.store().behind(load)};
 }
 
 void PressureWatch::run() {

@@ -34,6 +34,10 @@ class PressureWatch {
   void wrote(std::uint64_t bytes);
   void stop();
 
+  // For how long, since the start, the store has been behind, and RocksDB has delayed or stopped writes. Any thread.
+  [[nodiscard]] std::int64_t behind_ms() const { return behind_ms_; }
+  [[nodiscard]] std::int64_t stalled_ms() const { return stalled_ms_; }
+
  private:
   void run();
   [[nodiscard]] Pressure look();
@@ -46,6 +50,10 @@ class PressureWatch {
   std::atomic<bool> looking_{false};     // else asleep: wrote() wakes it
   std::atomic<std::uint64_t> writes_{0};
   Pressure last_;
+  MonoTime looked_at_{};
+  bool was_stalled_ = false;
+  std::atomic<std::int64_t> behind_ms_{0};
+  std::atomic<std::int64_t> stalled_ms_{0};
   Worker flusher_;
   std::mutex mutex_;
   std::condition_variable wake_;

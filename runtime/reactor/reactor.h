@@ -40,6 +40,7 @@
 #include "runtime/reactor/pressure.h"
 #include "runtime/reactor/read_pool.h"
 #include "runtime/reactor/stream_files.h"
+#include "runtime/telemetry/flood_meter.h"
 #include "runtime/telemetry/note_log.h"
 #include "storage/node_store.h"
 
@@ -132,6 +133,8 @@ class Reactor final : public ServerOwner, public AdminOwner {
   [[nodiscard]] VerificationStatus verification() const { return node_.verification(); }
   [[nodiscard]] std::vector<ReplicaPosition> replica_positions() const { return node_.replica_positions(now()); }
   [[nodiscard]] bool is_disk_low() const { return pressure_.disk != Pressure::Disk::Ok; }
+  [[nodiscard]] const FloodMeter& flood_meter() const { return flood_meter_; }
+  [[nodiscard]] boost::json::object request_stats() const;
   void step_now(Input input);                // instead of in the next turn, so that its effect can be read immediately
   void write_rows() { node_.write_rows(); }  // before the store is read directly
   void replace_stores(std::vector<NodeStore> stores, std::function<void(const MapAnswer&)> done);
@@ -224,6 +227,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   AdminSocket admin_;
   ApiServer api_{config_};
   NoteLog notes_;
+  FloodMeter flood_meter_;
   std::map<CallId, std::shared_ptr<RequestBody>> passwords_;  // the calls of this node that have a password
   std::unordered_map<std::uint64_t, std::function<void(const MapAnswer&)>> map_calls_;  // by call
   std::map<CallId, std::function<void(const InspectAnswer&)>> inspections_;

@@ -29,9 +29,23 @@ void Reactor::on_api_request(CallId call, ApiRequest request) {
   const auto admit_body = [this, call](UserId user) { server_.admit_body(call, user); };
   std::optional<ApiCall> input = api_.begin(call, std::move(request), respond, admit_body);
   if (!input) return;
-  if (api_.route_of(call)->operation == api::Operation::poll_events)
-    server_.hold(call, ms(bounds::poll_wait_s_max * 1'000));
+  const api::Route& route = *api_.route_of(call);
+  server_.set_route(call, route.path);
+  if (route.operation == api::Operation::poll_events) server_.hold(call, ms(bounds::poll_wait_s_max * 1'000));
   submit_call(*std::move(input));
+}
+
+boost::json::object Reactor::request_stats() const {
+  const auto child = [](boost::json::object& parent, std::string_view name) -> boost::json::object& {
+    return parent.emplace(std::string(name), boost::json::object()).first->value().as_object();
+  };
+  boost::json::object stats;
+  for (const auto& [key, totals] : server_.request_counts()) {
+    const auto& [route, method, status] = key;
+    child(child(child(stats, "http_requests"), route), method)[absl::StrCat(status)] = totals.count;
+    child(child(child(stats, "http_request_us"), route), method)[absl::StrCat(status)] = totals.time.ns / 1'000;
+  }
+  return stats;
 }
 
 void Reactor::on_operator_request(ApiRequest request, std::function<void(std::string)> done) {

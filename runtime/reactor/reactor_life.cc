@@ -96,6 +96,8 @@ void Reactor::take(const Note& note, Now now) {
     maintenance_.end_quarantine(note.a == 0);
   } else if (note.kind == NoteKind::ClockUnconfirmed || note.kind == NoteKind::ClockConfirmed) {
     maintenance_.save();
+  } else if (note.kind == NoteKind::LimitReached) {
+    flood_meter_.count(UserId(note.b), static_cast<LimitId>(note.a), now.mono);
   }
 }
 
@@ -187,6 +189,8 @@ boost::json::object Reactor::stats() {
   stats["log_bytes_in_flight"] = log_thread_.bytes_in_flight();
   stats["disk"] = static_cast<int>(pressure_.disk);
   stats["store_behind"] = pressure_.store_behind;
+  stats["store_behind_ms"] = pressure_watch_.behind_ms();
+  stats["store_stalled_ms"] = pressure_watch_.stalled_ms();
   stats["compaction_pending_bytes"] = store_.store().compaction_pending_bytes();
   stats["limits"] = config_.limits_profile;
   stats["disk_free_bytes"] = store_.disk().free_bytes();

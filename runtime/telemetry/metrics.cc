@@ -12,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
+#include "runtime/telemetry/process_metrics.h"
 
 namespace chasqui {
 
@@ -103,6 +104,25 @@ constexpr Figure all_figures[] = {
     {"chasqui_limit_rejections_total", MetricType::Counter, "limit_rejections", 1, "limit",
      "Requests and connections rejected by a rate or capacity [limit](limits.md). Most series appear with their first "
      "rejection."},
+    {"chasqui_users_flooding", MetricType::Gauge, "users_flooding", 1, "",
+     "Number of users and bots that keep exceeding a rate limit on this node. `chasqui cluster status` identifies "
+     "them."},
+    {"chasqui_webhooks_stuck", MetricType::Gauge, "webhooks_stuck", 1, "",
+     "Number of bots, in the shards that this node leads, whose webhook has failed three times for one event or has "
+     "responded with 410. `chasqui cluster status` identifies them."},
+    {"chasqui_http_requests_total", MetricType::Counter, "http_requests", 1, "route, method, status",
+     "HTTP requests of the whole process. The route is a pattern such as `/v1/admin/users/{user}`, `web` for the web "
+     "client's files, or `other`. Status 499 means that the connection closed before the response."},
+    {"chasqui_http_request_seconds_total", MetricType::Counter, "http_request_us", 1e-6, "route, method, status",
+     "Time that HTTP requests have waited for the start of their responses. It includes the transfer of uploads and "
+     "the wait of long polls."},
+    {"chasqui_store_behind_seconds_total", MetricType::Counter, "store_behind_ms", ms, "",
+     "Time during which this node held back new writes so that RocksDB could catch up with its flushes and "
+     "compactions."},
+    {"chasqui_store_stalled_seconds_total", MetricType::Counter, "store_stalled_ms", ms, "",
+     "Time during which RocksDB itself delayed or stopped writes. It is sampled every 50 to 500 ms."},
+    {"chasqui_store_compaction_pending_bytes", MetricType::Gauge, "compaction_pending_bytes", 1, "",
+     "RocksDB's estimate of the bytes that compactions still have to rewrite."},
 
     {"chasqui_backup_age_seconds", MetricType::Gauge, "backup_age_ms", ms, "",
      "Time since the start of the newest complete backup; the Unix time if none is known. The backup metrics are "
@@ -138,13 +158,27 @@ constexpr Figure all_figures[] = {
      "Attempts to send a push notification by outcome: accepted, gone (the subscription has ended), retry or "
      "rejected."},
     {"chasqui_peer_links", MetricType::Gauge, "peer_links", 1, "", "Number of established connections to other nodes."},
-    {"chasqui_peers", MetricType::Gauge, "peers", 1, "", "Expected number of connections to other nodes."},
+    {"chasqui_peers", MetricType::Gauge, "peer_links_expected", 1, "",
+     "Expected number of connections to other nodes."},
     {"chasqui_peer_lanes", MetricType::Gauge, "peer_lanes", 1, "",
      "Number of additional connections to other nodes, which spread their traffic over the threads."},
     {"chasqui_peer_queued_bytes", MetricType::Gauge, "peer_queued_bytes", 1, "",
      "Bytes queued for sending to other nodes."},
     {"chasqui_peer_dropped_frames_total", MetricType::Counter, "peer_dropped_frames", 1, "",
      "Frames to other nodes that were dropped because a send queue was full. All of them are sent again."},
+
+    {"process_cpu_seconds_total", MetricType::Counter, "process_cpu_s", 1, "",
+     "CPU time of all threads, in user and kernel mode."},
+    {"process_resident_memory_bytes", MetricType::Gauge, "process_resident_bytes", 1, "",
+     "Physical memory that the process occupies."},
+    {"process_virtual_memory_bytes", MetricType::Gauge, "process_virtual_bytes", 1, "",
+     "Size of the process's address space."},
+    {"process_open_fds", MetricType::Gauge, "process_fds", 1, "", "Number of open files and sockets."},
+    {"process_max_fds", MetricType::Gauge, "process_fds_max", 1, "", "Limit of open files and sockets."},
+    {"process_threads", MetricType::Gauge, "process_threads", 1, "",
+     "Number of threads, including background threads."},
+    {"process_start_time_seconds", MetricType::Gauge, "process_start_s", 1, "",
+     "Unix time at which the process started."},
 };
 
 double number(const json::value& value) {
@@ -199,8 +233,10 @@ std::vector<MetricFamily> Metrics::families(const Stats& stats) {
     for (const json::object& node : stats) {
       const json::value* value = node.if_contains(json::string_view(figure.member.data(), figure.member.size()));
       if (value != nullptr) {
-        const ClientMetric::Label id{"node", absl::StrCat(node.at("node").to_number<std::uint64_t>())};
-        add(figure, {id}, figure.label, *value, family);
+        std::vector<ClientMetric::Label> labels;
+        if (const json::value* id = node.if_contains("node"))
+          labels.push_back({"node", absl::StrCat(id->to_number<std::uint64_t>())});
+        add(figure, std::move(labels), figure.label, *value, family);
       }
     }
     if (!family.metric.empty()) {
@@ -214,9 +250,10 @@ std::vector<MetricFamily> Metrics::Collect() const {
   const auto answer = std::make_shared<std::promise<Stats>>();
   std::future<Stats> stats = answer->get_future();
   ask_([answer](Stats told) { answer->set_value(std::move(told)); });
-  // A hung node gives an empty scrape. The alert rules detect that by the missing chasqui_ready.
-  return stats.wait_for(std::chrono::seconds(1)) == std::future_status::ready ? families(stats.get())
-                                                                              : std::vector<MetricFamily>();
+  // A hung node reports only the process's metrics. The alert rules detect that by the missing chasqui_ready.
+  Stats all = stats.wait_for(std::chrono::seconds(1)) == std::future_status::ready ? stats.get() : Stats();
+  all.push_back(read_process_stats());
+  return families(all);
 }
 
 absl::StatusOr<std::shared_ptr<Metrics>> Metrics::listen(const Endpoint& endpoint, Ask ask) {
@@ -245,7 +282,7 @@ std::string metrics_markdown() {
       "[chasquid.toml](configuration.md). The endpoint is disabled by default. It has no authentication, so keep it\n"
       "on loopback or a private network. Alert rules and a Grafana dashboard are in\n"
       "[packaging/prometheus/](../../packaging/prometheus/).\n\n"
-      "Every metric has the label `node`, which identifies the core node that reports it.\n\n"
+      "Every `chasqui_` metric has the label `node`, which identifies the core node that reports it.\n\n"
       "| Name | Type | Other labels | Description |\n"
       "|---|---|---|---|\n";
   for (const Figure& figure : all_figures) {

@@ -21,6 +21,8 @@ struct DiskControl {
   std::atomic<std::uint64_t> syncs_delayed;
   std::atomic<std::uint64_t> syncs_failed;
   std::atomic<std::uint64_t> writes_failed;
+
+  std::atomic<std::uint64_t> free_bytes_max;  // statvfs() reports no more free space than this; 0: no limit
 };
 static_assert(std::atomic<std::uint32_t>::is_always_lock_free && std::atomic<std::uint64_t>::is_always_lock_free);
 

@@ -7,9 +7,11 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <climits>
@@ -179,6 +181,16 @@ ssize_t pwrite64(int fd, const void* bytes, size_t count, off64_t offset) {
 ssize_t writev(int fd, const iovec* pieces, int count) {
   static const auto real = next<ssize_t (*)(int, const iovec*, int)>("writev");
   return fails_to_write(fd) ? -1 : real(fd, pieces, count);
+}
+
+int statvfs(const char* path, struct statvfs* info) noexcept {
+  static const auto real = next<int (*)(const char*, struct statvfs*)>("statvfs");
+  static const char* const root = std::getenv(DiskControl::root_variable);
+  const int result = real(path, info);
+  if (result != 0 || root == nullptr || std::strncmp(path, root, std::strlen(root)) != 0) return result;
+  if (const std::uint64_t bytes_max = control().free_bytes_max; bytes_max != 0)
+    info->f_bavail = std::min<std::uint64_t>(info->f_bavail, bytes_max / info->f_frsize);
+  return 0;
 }
 
 // The next file with this number is another one.
