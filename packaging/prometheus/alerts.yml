@@ -14,6 +14,7 @@ groups:
         annotations:
           summary: "Prometheus cannot reach {{ $labels.instance }}"
           action: "Run systemctl status chasquid on the node. If the server is running, check metrics.listen and the firewall."
+          runbook_url: docs/operating/troubleshooting.md#a-node-is-down
       - alert: ChasquiNodeHung
         expr: chasqui:up == 1 unless on (job, instance) chasqui_ready
         for: 2m
@@ -21,6 +22,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} responds to scrapes but reports no metrics"
           action: "A server thread is blocked or overloaded. Check the node's disk, CPU and log, then restart it."
+          runbook_url: docs/operating/troubleshooting.md#a-node-is-down
       - alert: ChasquiClusterDown
         expr: count by (job) (chasqui:up) unless on (job) chasqui_ready
         for: 1m
@@ -28,6 +30,7 @@ groups:
         annotations:
           summary: "Every node of job {{ $labels.job }} is down or hung"
           action: "Start the nodes. If they are running, check the network between them and Prometheus."
+          runbook_url: docs/operating/troubleshooting.md#a-node-is-down
       - alert: ChasquiTargetsMissing
         expr: absent(chasqui:up)
         for: 5m
@@ -35,12 +38,14 @@ groups:
         annotations:
           summary: "Prometheus has no Chasqui targets"
           action: "Check that the nodes exist, that service discovery finds them, and that the scrape job is named chasqui."
+          runbook_url: docs/operating/troubleshooting.md#a-node-is-down
       - alert: ChasquiObjectStoreFailing
         expr: sum by (instance) (increase(chasqui_object_store_total{event="failed"}[1h])) > 0
         labels: {severity: ticket}
         annotations:
           summary: "Object store operations on {{ $labels.instance }} failed in the last hour"
           action: "Read the error in the node's log, and check the credentials, the bucket's permissions and the network."
+          runbook_url: docs/operating/troubleshooting.md#attachments-fail
       - alert: ChasquiBucketUnusable
         expr: max by (instance) (chasqui_object_store_failing) > 0
         for: 5m
@@ -48,6 +53,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot use the attachments' bucket"
           action: "Run chasqui cluster status, and follow its warning. Attachments in the bucket may be unreadable."
+          runbook_url: docs/operating/troubleshooting.md#attachments-fail
       - alert: ChasquiAttachmentsLost
         expr: max by (instance) (chasqui_object_store_lost) > 0
         for: 5m
@@ -55,13 +61,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has found attachments that the bucket has lost"
           action: "Run chasqui cluster verify, which says why they cannot be put back from the backup."
+          runbook_url: docs/operating/troubleshooting.md#attachments-fail
+      # After a restart, the node's clients reconnect in a burst, which the admission limits are meant to spread out.
       - alert: ChasquiLimitRejections
-        expr: sum by (instance, limit) (increase(chasqui_limit_rejections_total[5m])) > 0
+        expr: >-
+          sum by (instance, limit) (
+            increase(chasqui_limit_rejections_total[5m]) unless (
+              chasqui_limit_rejections_total{limit=~"hello_per_second|sockets_before_hello_max|connection_address_burst"}
+              and on (job) chasqui_uptime_seconds < 300)) > 0
         for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} keeps rejecting requests because of {{ $labels.limit }}"
           action: "Behind a proxy, check http.trusted_proxies. If the traffic is legitimate, raise the limit."
+          runbook_url: docs/operating/troubleshooting.md#requests-are-rejected
       - alert: ChasquiShardsWithoutLeader
         expr: max by (instance) (chasqui_shards_without_leader) > 0
         for: 1m
@@ -69,6 +82,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sees no leader for {{ $value }} shards and cannot accept messages for them"
           action: "Start the nodes that are down: a shard needs two of its three replicas. Then check for a network partition."
+          runbook_url: docs/operating/troubleshooting.md#shards-lack-a-leader-or-a-replica
       - alert: ChasquiReplicasBehind
         expr: chasqui_replicas_behind > 0 or chasqui_peer_links < chasqui_peers
         for: 5m
@@ -76,6 +90,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lagging replicas or cannot reach all of its peers"
           action: "One more failure may make shards unavailable. Search the node's log for 'peer', and check certificates, firewalls and disk space."
+          runbook_url: docs/operating/troubleshooting.md#shards-lack-a-leader-or-a-replica
       - alert: ChasquiDiskFilling
         expr: chasqui_disk_pressure > 0 or chasqui_disk_free_bytes / chasqui_disk_bytes < 0.1
         for: 10m
@@ -83,6 +98,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is nearly full"
           action: "Free disk space or enlarge the disk. The node rejects new messages before the disk is full, and loses no accepted message."
+          runbook_url: docs/operating/troubleshooting.md#a-disk-is-nearly-full
       - alert: ChasquiQueueNearlyFull
         expr: chasqui_queue_size / chasqui_queue_limit > 0.8
         for: 1m
@@ -90,13 +106,73 @@ groups:
         annotations:
           summary: "Queue {{ $labels.queue }} on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit"
           action: "The node is overloaded. Check its CPU and disk usage, and add nodes."
+          runbook_url: docs/operating/troubleshooting.md#messages-are-slow
+      # The window is much shorter than the delay, so that the pauses of a rolling restart do not add up.
       - alert: ChasquiSlowToAccept
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(chasqui_accepted_seconds_bucket[5m]))) > 1
+        expr: histogram_quantile(0.99, sum by (instance, le) (rate(chasqui_accepted_seconds_bucket[2m]))) > 1
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "The 99th percentile of message acceptance latency is {{ $value | humanizeDuration }} at {{ $labels.instance }}"
-          action: "The node's disk or its network to peers is slow. If chasqui_events_total{event=\"disk_slow\"} is rising, check the disk."
+          action: "Run chasqui cluster status, which names a degraded node. Otherwise compare the stages in the dashboard."
+          runbook_url: docs/operating/troubleshooting.md#messages-are-slow
+      - alert: ChasquiNodeDegraded
+        expr: max by (instance, resource) (chasqui_degraded) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The {{ $labels.resource }} of {{ $labels.instance }} is much slower than that of its peers"
+          action: "The node hands over its shards until it recovers. Check that resource on its machine."
+          runbook_url: docs/operating/troubleshooting.md#messages-are-slow
+      # These three also cover a standalone server, and nodes that are equally slow.
+      - alert: ChasquiDiskSlow
+        expr: max by (instance) (chasqui_disk_sync_seconds) > 0.1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Disk syncs on {{ $labels.instance }} take more than 100 ms"
+          action: "Check the disk, and the other programs that use it."
+          runbook_url: docs/operating/troubleshooting.md#messages-are-slow
+      - alert: ChasquiPeerSlow
+        expr: max by (instance) (chasqui_peer_rtt_seconds) > 0.5
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Round trips from {{ $labels.instance }} to another node take more than 500 ms"
+          action: "Find the peer in the dashboard, and check the link for packet loss and saturation."
+          runbook_url: docs/operating/troubleshooting.md#messages-are-slow
+      - alert: ChasquiEventLoopLagging
+        expr: max by (instance) (chasqui_event_loop_lag_seconds) > 0.1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A thread of {{ $labels.instance }} runs more than 100 ms late"
+          action: "Check the machine's CPU load and the container's CPU limit. If the server itself uses the CPU, add nodes."
+          runbook_url: docs/operating/troubleshooting.md#messages-are-slow
+      - alert: ChasquiStoreBehind
+        expr: max by (instance) (rate(chasqui_store_behind_seconds_total[5m])) > 0.1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} holds back writes because RocksDB cannot keep up"
+          action: "Use a disk with more throughput, or add nodes."
+          runbook_url: docs/operating/troubleshooting.md#messages-are-slow
+      - alert: ChasquiWebhookStuck
+        expr: sum by (job) (chasqui_webhooks_stuck) > 0
+        for: 20m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A bot's webhook keeps failing in job {{ $labels.job }}"
+          action: "Run chasqui cluster status, which identifies the bot."
+          runbook_url: docs/operating/troubleshooting.md#a-bot-receives-no-events
+      - alert: ChasquiUserFlooding
+        expr: sum by (job) (chasqui_users_flooding) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A user or bot keeps exceeding a rate limit in job {{ $labels.job }}"
+          action: "Run chasqui cluster status, which identifies the account."
+          runbook_url: docs/operating/troubleshooting.md#requests-are-rejected
       - alert: ChasquiDataDamaged
         expr: max by (instance) (chasqui_store_damaged + chasqui_shards_with_gaps) > 0
         for: 5m
@@ -104,6 +180,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has damaged data that has not been repaired"
           action: "Start all nodes and run chasqui cluster verify. See docs/operating/durability.md."
+          runbook_url: docs/operating/troubleshooting.md#data-is-damaged-or-unverified
       - alert: ChasquiRepairUnfinished
         expr: max by (instance) (chasqui_store_rebuilding + chasqui_files_missing) > 0
         for: 90m
@@ -111,6 +188,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is still rebuilding a store or lacks attachments"
           action: "Check its disk, and look for repair_blocked in the logs of the other nodes."
+          runbook_url: docs/operating/troubleshooting.md#data-is-damaged-or-unverified
       - alert: ChasquiScrubOverdue
         expr: max by (instance) (chasqui_shards_unverified) > 0
         for: 12h
@@ -118,6 +196,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} leads shards whose replicas have not all been verified"
           action: "Run chasqui cluster verify. If it is slow, raise scrub_bytes_per_s."
+          runbook_url: docs/operating/troubleshooting.md#data-is-damaged-or-unverified
       - alert: ChasquiPurgeOverdue
         expr: max by (instance) (chasqui_purge_age_seconds) > 5 * 86400
         for: 12h
@@ -125,6 +204,7 @@ groups:
         annotations:
           summary: "Deleted content may remain on the disk of {{ $labels.instance }} for more than 7 days"
           action: "Look for 'store maintenance did not finish' in its log, or raise scrub_bytes_per_s."
+          runbook_url: docs/operating/troubleshooting.md#data-is-damaged-or-unverified
       - alert: ChasquiClockUnconfirmed
         expr: max by (instance) (chasqui_clock_unconfirmed) > 0
         for: 5m
@@ -132,6 +212,7 @@ groups:
         annotations:
           summary: "The clock of {{ $labels.instance }} has jumped or disagrees with its peers"
           action: "Correct the clock within 24 hours. If it is right, run chasqui cluster confirm-clock."
+          runbook_url: docs/operating/troubleshooting.md#a-clock-is-wrong
       - alert: ChasquiBackupOverdue
         expr: max by (instance) (chasqui_backup_age_seconds > 1.5 * chasqui_backup_interval_seconds)
         for: 1h
@@ -139,6 +220,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} knows of no recent complete backup"
           action: "Look for 'backup' in the nodes' logs, or raise backup.bytes_per_s."
+          runbook_url: docs/operating/troubleshooting.md#the-backup-is-late
       # The reasons are in the summary and not in a label, because a changing label would restart the 5 minutes.
       - alert: ChasquiArchiveBehind
         expr: max by (instance) (chasqui_backup_archive_age_seconds > 60)
@@ -150,6 +232,7 @@ groups:
             {{- range printf "chasqui_backup_holdbacks{instance=%q} > 0" $labels.instance | query | sortByLabel "reason" }};
             reason: {{ .Labels.reason }}{{ end }}
           action: "Run chasqui cluster status for the details. Check that the backup destination is reachable and has space."
+          runbook_url: docs/operating/troubleshooting.md#the-backup-is-late
       - alert: ChasquiBackupHeldBack
         expr: max by (instance, reason) (chasqui_backup_holdbacks) > 0
         for: 15m
@@ -157,6 +240,7 @@ groups:
         annotations:
           summary: "The backup's recovery point is held back according to {{ $labels.instance }}; reason: {{ $labels.reason }}"
           action: "Run chasqui cluster status for the details. See docs/operating/backup.md."
+          runbook_url: docs/operating/troubleshooting.md#the-backup-is-late
       # The notice periods are those of the server's own warnings (runtime/cluster/status_warnings.cc).
       - alert: ChasquiCertificateExpiring
         expr: >-
@@ -168,6 +252,7 @@ groups:
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} is due for renewal"
           action: "Run chasqui cluster status for the date. Renew the certificate and reload the node: see docs/operating/tls.md."
+          runbook_url: docs/operating/troubleshooting.md#a-certificate-expires
       - alert: ChasquiCertificateExpiryImminent
         expr: min by (instance, certificate) (chasqui_certificate_expiry_timestamp_seconds - time()) < 2 * 86400
         for: 10m
@@ -175,6 +260,7 @@ groups:
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within two days or has expired"
           action: "Renew the certificate and reload the node now: see docs/operating/tls.md."
+          runbook_url: docs/operating/troubleshooting.md#a-certificate-expires
       # The delay allows for a rolling restart that changes a setting.
       - alert: ChasquiSettingsDiffer
         expr: max by (instance, key, peer) (chasqui_setting_differs) > 0
@@ -183,3 +269,4 @@ groups:
         annotations:
           summary: "{{ $labels.key }} differs between {{ $labels.instance }} and node {{ $labels.peer }}"
           action: "Run chasqui cluster status for the values. Correct the configuration, and restart each changed node."
+          runbook_url: docs/operating/troubleshooting.md#settings-differ-between-nodes

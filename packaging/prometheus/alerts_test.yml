@@ -25,6 +25,7 @@ tests:
             exp_annotations:
               summary: "a sees no leader for 3 shards and cannot accept messages for them"
               action: "Start the nodes that are down: a shard needs two of its three replicas. Then check for a network partition."
+              runbook_url: docs/operating/troubleshooting.md#shards-lack-a-leader-or-a-replica
       - {eval_time: 5m, alertname: ChasquiReplicasBehind, exp_alerts: []}
       - eval_time: 8m
         alertname: ChasquiReplicasBehind
@@ -33,6 +34,7 @@ tests:
             exp_annotations:
               summary: "a has lagging replicas or cannot reach all of its peers"
               action: "One more failure may make shards unavailable. Search the node's log for 'peer', and check certificates, firewalls and disk space."
+              runbook_url: docs/operating/troubleshooting.md#shards-lack-a-leader-or-a-replica
       - eval_time: 13m
         alertname: ChasquiDiskFilling
         exp_alerts:
@@ -40,6 +42,7 @@ tests:
             exp_annotations:
               summary: "The disk of a is nearly full"
               action: "Free disk space or enlarge the disk. The node rejects new messages before the disk is full, and loses no accepted message."
+              runbook_url: docs/operating/troubleshooting.md#a-disk-is-nearly-full
       - eval_time: 4m
         alertname: ChasquiQueueNearlyFull
         exp_alerts:
@@ -47,13 +50,15 @@ tests:
             exp_annotations:
               summary: "Queue reads on a is at 90% of its limit"
               action: "The node is overloaded. Check its CPU and disk usage, and add nodes."
+              runbook_url: docs/operating/troubleshooting.md#messages-are-slow
       - eval_time: 12m
         alertname: ChasquiSlowToAccept
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations:
               summary: "The 99th percentile of message acceptance latency is 1.98s at a"
-              action: "The node's disk or its network to peers is slow. If chasqui_events_total{event=\"disk_slow\"} is rising, check the disk."
+              action: "Run chasqui cluster status, which names a degraded node. Otherwise compare the stages in the dashboard."
+              runbook_url: docs/operating/troubleshooting.md#messages-are-slow
   - interval: 1m
     input_series:
       - {series: 'chasqui_store_damaged{instance="a",node="1"}', values: "0+0x800 1+0x800"}
@@ -72,6 +77,7 @@ tests:
             exp_annotations:
               summary: "a has damaged data that has not been repaired"
               action: "Start all nodes and run chasqui cluster verify. See docs/operating/durability.md."
+              runbook_url: docs/operating/troubleshooting.md#data-is-damaged-or-unverified
       - {eval_time: 802m, alertname: ChasquiRepairUnfinished, exp_alerts: []}
       - eval_time: 26h
         alertname: ChasquiRepairUnfinished
@@ -80,6 +86,7 @@ tests:
             exp_annotations:
               summary: "a is still rebuilding a store or lacks attachments"
               action: "Check its disk, and look for repair_blocked in the logs of the other nodes."
+              runbook_url: docs/operating/troubleshooting.md#data-is-damaged-or-unverified
       - {eval_time: 802m, alertname: ChasquiScrubOverdue, exp_alerts: []}
       - eval_time: 26h
         alertname: ChasquiScrubOverdue
@@ -88,6 +95,7 @@ tests:
             exp_annotations:
               summary: "a leads shards whose replicas have not all been verified"
               action: "Run chasqui cluster verify. If it is slow, raise scrub_bytes_per_s."
+              runbook_url: docs/operating/troubleshooting.md#data-is-damaged-or-unverified
       - {eval_time: 802m, alertname: ChasquiPurgeOverdue, exp_alerts: []}
       - eval_time: 26h
         alertname: ChasquiPurgeOverdue
@@ -96,6 +104,7 @@ tests:
             exp_annotations:
               summary: "Deleted content may remain on the disk of a for more than 7 days"
               action: "Look for 'store maintenance did not finish' in its log, or raise scrub_bytes_per_s."
+              runbook_url: docs/operating/troubleshooting.md#data-is-damaged-or-unverified
       - {eval_time: 802m, alertname: ChasquiClockUnconfirmed, exp_alerts: []}
       - eval_time: 26h
         alertname: ChasquiClockUnconfirmed
@@ -104,6 +113,7 @@ tests:
             exp_annotations:
               summary: "The clock of a has jumped or disagrees with its peers"
               action: "Correct the clock within 24 hours. If it is right, run chasqui cluster confirm-clock."
+              runbook_url: docs/operating/troubleshooting.md#a-clock-is-wrong
   - interval: 1m
     input_series:
       - {series: 'chasqui_backup_age_seconds{instance="a"}', values: 0+60x2400}
@@ -121,6 +131,7 @@ tests:
             exp_annotations:
               summary: "a knows of no recent complete backup"
               action: "Look for 'backup' in the nodes' logs, or raise backup.bytes_per_s."
+              runbook_url: docs/operating/troubleshooting.md#the-backup-is-late
       - {eval_time: 30h, alertname: ChasquiArchiveBehind, exp_alerts: []}
       - eval_time: 38h
         alertname: ChasquiArchiveBehind
@@ -129,6 +140,7 @@ tests:
             exp_annotations:
               summary: "The backup's recovery point is 4h 40m 15s old according to a; reason: destination; reason: gap"
               action: "Run chasqui cluster status for the details. Check that the backup destination is reachable and has space."
+              runbook_url: docs/operating/troubleshooting.md#the-backup-is-late
       - {eval_time: 30h, alertname: ChasquiBackupHeldBack, exp_alerts: []}
       - eval_time: 38h
         alertname: ChasquiBackupHeldBack
@@ -137,6 +149,7 @@ tests:
             exp_annotations:
               summary: "The backup's recovery point is held back according to a; reason: gap"
               action: "Run chasqui cluster status for the details. See docs/operating/backup.md."
+              runbook_url: docs/operating/troubleshooting.md#the-backup-is-late
   # The client certificate expires after 14 days and 1 hour, and is renewed after 3 hours. The peer certificate expires
   # after 30 days and 2 hours, and the CA of b after 2 days and 5 hours.
   - interval: 1m
@@ -153,6 +166,7 @@ tests:
             exp_annotations:
               summary: "The client certificate of a is due for renewal"
               action: "Run chasqui cluster status for the date. Renew the certificate and reload the node: see docs/operating/tls.md."
+              runbook_url: docs/operating/troubleshooting.md#a-certificate-expires
       - eval_time: 190m
         alertname: ChasquiCertificateExpiring
         exp_alerts:
@@ -160,6 +174,7 @@ tests:
             exp_annotations:
               summary: "The peer certificate of a is due for renewal"
               action: "Run chasqui cluster status for the date. Renew the certificate and reload the node: see docs/operating/tls.md."
+              runbook_url: docs/operating/troubleshooting.md#a-certificate-expires
       - {eval_time: 5h, alertname: ChasquiCertificateExpiryImminent, exp_alerts: []}
       - eval_time: 330m
         alertname: ChasquiCertificateExpiryImminent
@@ -168,6 +183,7 @@ tests:
             exp_annotations:
               summary: "The peer_ca certificate of b expires within two days or has expired"
               action: "Renew the certificate and reload the node now: see docs/operating/tls.md."
+              runbook_url: docs/operating/troubleshooting.md#a-certificate-expires
   - interval: 1m
     input_series:
       - {series: 'chasqui_setting_differs{instance="a",node="1",key="backup.destination",peer="3"}', values: 1x40 stale}
@@ -180,4 +196,5 @@ tests:
             exp_annotations:
               summary: "backup.destination differs between a and node 3"
               action: "Run chasqui cluster status for the values. Correct the configuration, and restart each changed node."
+              runbook_url: docs/operating/troubleshooting.md#settings-differ-between-nodes
       - {eval_time: 45m, alertname: ChasquiSettingsDiffer, exp_alerts: []}

@@ -18,6 +18,7 @@ tests:
             exp_annotations:
               summary: "Prometheus cannot reach a"
               action: "Run systemctl status chasquid on the node. If the server is running, check metrics.listen and the firewall."
+              runbook_url: docs/operating/troubleshooting.md#a-node-is-down
       - {eval_time: 5m, alertname: ChasquiNodeHung, exp_alerts: []}
       - {eval_time: 5m, alertname: ChasquiClusterDown, exp_alerts: []}
       - {eval_time: 6m, alertname: ChasquiNodeDown, exp_alerts: []}
@@ -34,6 +35,7 @@ tests:
             exp_annotations:
               summary: "Prometheus cannot reach a"
               action: "Run systemctl status chasquid on the node. If the server is running, check metrics.listen and the firewall."
+              runbook_url: docs/operating/troubleshooting.md#a-node-is-down
       - {eval_time: 10m, alertname: ChasquiTargetsMissing, exp_alerts: []}
 
   - name: a hung node is reported but an unready one is not
@@ -52,6 +54,7 @@ tests:
             exp_annotations:
               summary: "a responds to scrapes but reports no metrics"
               action: "A server thread is blocked or overloaded. Check the node's disk, CPU and log, then restart it."
+              runbook_url: docs/operating/troubleshooting.md#a-node-is-down
       - {eval_time: 5m, alertname: ChasquiNodeDown, exp_alerts: []}
       - {eval_time: 5m, alertname: ChasquiClusterDown, exp_alerts: []}
 
@@ -71,6 +74,7 @@ tests:
             exp_annotations:
               summary: "Every node of job chasqui is down or hung"
               action: "Start the nodes. If they are running, check the network between them and Prometheus."
+              runbook_url: docs/operating/troubleshooting.md#a-node-is-down
 
   - name: a standalone server in another job stops
     interval: 1m
@@ -87,6 +91,7 @@ tests:
             exp_annotations:
               summary: "Every node of job chat is down or hung"
               action: "Start the nodes. If they are running, check the network between them and Prometheus."
+              runbook_url: docs/operating/troubleshooting.md#a-node-is-down
 
   - name: other programs are ignored
     interval: 1m
@@ -114,6 +119,7 @@ tests:
             exp_annotations:
               summary: "Prometheus has no Chasqui targets"
               action: "Check that the nodes exist, that service discovery finds them, and that the scrape job is named chasqui."
+              runbook_url: docs/operating/troubleshooting.md#a-node-is-down
 
   - name: the bucket fails and loses attachments
     interval: 1m
@@ -129,6 +135,7 @@ tests:
             exp_annotations:
               summary: "a cannot use the attachments' bucket"
               action: "Run chasqui cluster status, and follow its warning. Attachments in the bucket may be unreadable."
+              runbook_url: docs/operating/troubleshooting.md#attachments-fail
       - {eval_time: 21m, alertname: ChasquiBucketUnusable, exp_alerts: []}
       - {eval_time: 14m, alertname: ChasquiAttachmentsLost, exp_alerts: []}
       - eval_time: 16m
@@ -138,6 +145,7 @@ tests:
             exp_annotations:
               summary: "a has found attachments that the bucket has lost"
               action: "Run chasqui cluster verify, which says why they cannot be put back from the backup."
+              runbook_url: docs/operating/troubleshooting.md#attachments-fail
       - {eval_time: 21m, alertname: ChasquiAttachmentsLost, exp_alerts: []}
 
   - name: the object store fails and recovers
@@ -154,6 +162,7 @@ tests:
             exp_annotations:
               summary: "Object store operations on a failed in the last hour"
               action: "Read the error in the node's log, and check the credentials, the bucket's permissions and the network."
+              runbook_url: docs/operating/troubleshooting.md#attachments-fail
       - {eval_time: 75m, alertname: ChasquiObjectStoreFailing, exp_alerts: []}
 
   - name: continuing rejections are reported but a burst is not
@@ -170,4 +179,5 @@ tests:
             exp_annotations:
               summary: "a keeps rejecting requests because of login_failure_burst"
               action: "Behind a proxy, check http.trusted_proxies. If the traffic is legitimate, raise the limit."
+              runbook_url: docs/operating/troubleshooting.md#requests-are-rejected
       - {eval_time: 25m, alertname: ChasquiLimitRejections, exp_alerts: []}
