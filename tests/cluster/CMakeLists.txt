@@ -5,4 +5,7 @@ if(wanted)
   chasqui_needs(chasquid chasqui FOR docs.operations)
   chasqui_needs(chasquid chasqui)
   chasqui_scenarios(cluster LABELS release TIMEOUT 300)
+  # Other tests would starve the nodes that the drill expects to be healthy.
+  set_tests_properties(cluster.drill PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 RUN_SERIAL ON)
+  chasqui_needs(faulty_disk shifted_clock FOR cluster.drill)
 endif()

@@ -1,0 +1,1 @@
+../backup/object_store.py
