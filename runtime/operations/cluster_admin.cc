@@ -10,6 +10,7 @@
 #include "runtime/cluster/bucket_warnings.h"
 #include "runtime/formats/json_codec.h"
 #include "runtime/operations/diagnostic_bundle.h"
+#include "runtime/telemetry/process_metrics.h"
 
 namespace chasqui {
 namespace {
@@ -94,7 +95,8 @@ void ClusterAdmin::get_stats(const api::Empty& /*request*/, const Respond<api::J
 void ClusterAdmin::get_bundle(const api::Empty& request, const Respond<api::JsonObject>& respond) {
   get_cluster(request, [this, respond](const absl::StatusOr<api::ClusterStatus>& status) {
     CHASQUI_ASSERT(status.ok(), "the status is available in any state of the cluster");
-    owner_.gather([this, respond, cluster = *status](const Metrics::Stats& stats) {
+    owner_.gather([this, respond, cluster = *status](Metrics::Stats stats) {
+      stats.push_back(read_process_stats(false));
       api::JsonObject bundle;
       bundle.set_text(
           boost::json::serialize(diagnostic_bundle(api::to_json(cluster), config_, Metrics::families(stats))));
