@@ -1,7 +1,6 @@
 #include "core/node/cluster/leadership.h"
 
 #include <algorithm>
-#include <bit>
 #include <cstdlib>
 #include <vector>
 
@@ -234,12 +233,12 @@ bool Leadership::can_take_over(Now now, const Shard& shard, NodeId node) const {
          shard.replica.is_voter(stores_.replica_of(shard.id, node)) && reaches_more(node) >= 0;
 }
 
-// Returns the most willing replica, if it is more willing than this one. The shards are spread among equal ones.
+// Returns the most willing replica, if it is more willing than this one. Equally willing ones take turns.
 NodeId Leadership::faster_leader(Now now, const Shard& shard, std::vector<NodeId> replicas) const {
   NodeId best = config_.node;
   if (health_.willingness(best, shard.id) == Willingness::Willing) return NodeId();
   std::ranges::sort(replicas);
-  if (std::popcount(shard.id.value() * 2'654'435'761U) % 2 == 0) std::ranges::reverse(replicas);
+  if (handovers_ % 2 == 0) std::ranges::reverse(replicas);
   // If a round trip exceeds the election timeout, no replica responds in time, but each can still take over.
   const auto is_silent = [&](NodeId node) { return !shard.replica.answers(stores_.replica_of(shard.id, node)); };
   if (!health_.is_slow() || !std::ranges::all_of(replicas, is_silent)) std::erase_if(replicas, is_silent);
@@ -307,6 +306,7 @@ void Leadership::balance(Now now, Outputs& out) {
     const NodeId to = better_leader(now, *shard);
     if (!to) continue;
     ++begun;
+    ++handovers_;
     shard->leading->handing_to = to;
     shard->leading->handing_until = now.mono + (draining_ || health_.is_slow() ? handing_most_at_end : handing_most);
     shard->leading->transfer_due = now.mono + transfer_retry;

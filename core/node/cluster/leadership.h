@@ -119,8 +119,9 @@ class Leadership {
   Shards& shards_;
   Proposals& proposals_;
   PeerOutbox& peers_;
-  MonoTime now_;            // of the last step
-  MonoTime watched_since_;  // since when steps have come as they should
+  MonoTime now_;                 // of the last step
+  MonoTime watched_since_;       // since when steps have come as they should
+  std::uint64_t handovers_ = 0;  // begun since the start
   bool draining_ = false;
   bool is_store_damaged_ = false;
   MonoTime disk_slow_until_;                                // it kept an append waiting for too long not long ago
