@@ -41,8 +41,13 @@ void ClusterAdmin::get_cluster(const api::Empty& /*request*/, const Respond<api:
   constexpr Duration dials_waited_for = seconds(3);  // as long as one may take (net/peer/peer_link.h)
   if (nodes_.plan().neighbours.empty()) return summarize_shards(respond);
   owner_.exchange()->links().dial_all();
-  nodes_.when([this] { return !owner_.exchange()->links().is_dialling(); }, mono_now() + dials_waited_for,
-              [this, respond] { summarize_shards(respond); });
+  const auto have_all_reported = [this] {
+    const PeerLinks& links = owner_.exchange()->links();
+    return !links.is_dialling() && std::ranges::none_of(nodes_.plan().others, [&links](const PeerProcess& other) {
+      return !other.is_removed && links.is_linked(other.process) && links.report_of(other.process) == nullptr;
+    });
+  };
+  nodes_.when(have_all_reported, mono_now() + dials_waited_for, [this, respond] { summarize_shards(respond); });
 }
 
 void ClusterAdmin::summarize_shards(const Respond<api::ClusterStatus>& respond) {
