@@ -353,7 +353,7 @@ void Node::Impl::input(Now now, SessionFrame& in, Outputs& out) {
 }
 
 void Node::Impl::input(Now now, LogAppended& in, Outputs& out) {
-  health_.observe(in);
+  health_.observe(now.mono, in);
   proposals_.appended(now, in.id, out);
 }
 void Node::Impl::input(Now now, ReadDone& in, Outputs& out) {

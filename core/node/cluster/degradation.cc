@@ -16,7 +16,8 @@ void Degradation::update(MonoTime now, const PerResource<DelayComparison>& delay
     const DelayComparison& delay = delays[resource];
     ResourceCondition& condition = conditions_[resource];
     // Idle peers measure nothing, so a slow node remembers what they reported.
-    const Duration peers = delay.peers.ns > 0 ? delay.peers : condition.peers;
+    const Duration reported = condition.state == Slow ? delay.faster_peers : delay.peers;
+    const Duration peers = reported.ns > 0 ? reported : condition.peers;
     const std::int64_t limit_ns = slow_factor * peers.ns + delay.margin.ns;
     if (condition.state == Slow) {
       if (delay.sustained.ns <= limit_ns / 2) condition.state = Recovering;

@@ -16,8 +16,10 @@ namespace chasqui {
 struct DelayComparison {
   Duration sustained;    // what this node has reached in several recent seconds
   Duration last_second;  // on this node
-  Duration peers;        // what most of its peers have stayed within
   Duration margin;       // a difference that users would not notice, or that another resource explains
+  Duration peers = {};   // what most of its peers have stayed within
+  // The same for their fastest quarter. A slow node has not recovered just because a second one has become slow.
+  Duration faster_peers = {};
 };
 
 class Degradation {

@@ -41,8 +41,8 @@ TEST(DelayWindow, ignores_idle_seconds_and_forgets_old_ones) {
 struct DegradedDisk : ::testing::Test {
   void run(int length_s, int own_ms, int peers_ms = 5, bool is_busy = false) {
     PerResource<DelayComparison> delays;
-    delays.of(NodeResource::Disk) = {milliseconds(own_ms), milliseconds(own_ms), milliseconds(peers_ms),
-                                     milliseconds(50)};
+    delays.of(NodeResource::Disk) = {milliseconds(own_ms), milliseconds(own_ms), milliseconds(50),
+                                     milliseconds(peers_ms), milliseconds(peers_ms)};
     for (int i = 0; i < length_s; ++i) {
       now = now + seconds(1);
       degradation.update(now, delays, is_busy, notes);
@@ -122,6 +122,49 @@ TEST(NodePerformance, the_stages_show_where_a_message_has_waited) {
   EXPECT_NEAR(total_ms(leader, MessageStage::Queue), 100, 10);
   const Latencies applied = times(leader, MessageStage::Apply);
   EXPECT_EQ(std::reduce(applied.counts().begin(), applied.counts().end()), 4U);
+}
+
+// Reports one sync per second at each node, of the given length. Zero reports none.
+void report_syncs(Nodes& world, int length_s, const std::vector<int>& lengths_ms) {
+  for (int second = 0; second < length_s; ++second) {
+    for (std::size_t i = 0; i < lengths_ms.size(); ++i)
+      world.input(i + 1, LogAppended{AppendId(), milliseconds(lengths_ms[i])});
+    world.run_for(seconds(1));
+  }
+}
+
+TEST(DegradedNode, spreads_its_shards_and_does_not_recover_because_a_second_node_is_slow) {
+  Nodes world(3);
+  report_syncs(world, 20, {2, 2, 2});
+  report_syncs(world, 10, {300, 2, 2});
+  EXPECT_EQ(world.shards_led(2), 3U);
+  report_syncs(world, 90, {300, 300, 2});
+  EXPECT_EQ(world.shards_led(1), 0U);
+}
+
+TEST(DegradedNode, gives_way_after_its_second_stall_unless_its_peers_stall_too) {
+  for (const int peers_ms : {2, 1'500}) {
+    Nodes world(3);
+    report_syncs(world, 20, {2, 2, 2});
+    for (int stall = 0; stall < 6; ++stall) {
+      report_syncs(world, 1, {1'500, peers_ms, peers_ms});
+      report_syncs(world, 14, {2, 2, 2});
+      EXPECT_EQ(world.shards_led(1), stall > 0 && peers_ms == 2 ? 0U : 2U);
+    }
+    report_syncs(world, 100, {2, 2, 2});
+    EXPECT_EQ(world.shards_led(1), 2U);
+  }
+}
+
+TEST(DegradedNode, a_thread_without_traffic_follows_the_others_of_its_process) {
+  Nodes world(6, {12}, Limits{}, {}, false, 2);
+  world.run_for(seconds(20));
+  const std::size_t led = world.shards_led(2);
+  ASSERT_GT(led, 0U);
+  report_syncs(world, 15, {300, 0, 2, 2, 2, 2});
+  EXPECT_EQ(world.shards_led(2), 0U);
+  report_syncs(world, 90, {2, 0, 2, 2, 2, 2});
+  EXPECT_EQ(world.shards_led(2), led);
 }
 
 // Lets `slow` run only for a moment in every 300 ms.

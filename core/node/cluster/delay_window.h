@@ -42,7 +42,8 @@ class DelayWindow {
     return from_us(sorted[count - 1]);
   }
   [[nodiscard]] Duration median() const {
-    return reached_in((length_s - static_cast<std::size_t>(std::ranges::count(seconds_us_, 0))) / 2 + 1);
+    const std::size_t measured = length_s - static_cast<std::size_t>(std::ranges::count(seconds_us_, 0));
+    return measured == 0 && count_ > 0 ? from_us(sum_us_ / count_) : reached_in(measured / 2 + 1);
   }
 
   [[nodiscard]] static Duration from_us(std::int64_t us) { return {us * 1'000}; }

@@ -22,15 +22,21 @@ constexpr Duration noticeable_round_trip = milliseconds(100);
 constexpr std::int64_t lag_allowance = 3;
 constexpr Duration health_valid_for = seconds(5);
 
+// A disk that stalls repeatedly is slow even if most of its seconds are fast. Stalls that are closer than
+// `stall_gap_min` count as one.
+constexpr Duration stall_min = seconds(1);
+constexpr Duration stall_gap_min = seconds(5);
+constexpr Duration stall_remembered_for = seconds(60);
+
 std::uint32_t to_health_us(Duration delay) {
   return static_cast<std::uint32_t>(delay.ns / 1'000);
 }
 
 // Ignores the unknown values, which are zero.
-std::int64_t median_of_known(std::vector<std::int64_t> values, bool rounds_up) {
+std::int64_t lower_median_of_known(std::vector<std::int64_t> values) {
   std::erase(values, 0);
   std::ranges::sort(values);
-  return values.empty() ? 0 : values[(values.size() - (rounds_up ? 0 : 1)) / 2];
+  return values.empty() ? 0 : values[(values.size() - 1) / 2];
 }
 
 }  // namespace
@@ -51,9 +57,12 @@ void HealthMonitor::observe_timers(MonoTime now, MonoTime timer) {
   lag_probe_ = now + milliseconds(30 + (now.ms() + lag_probes_left_) * 53 % 131);
 }
 
-void HealthMonitor::observe(const LogAppended& appended) {
+void HealthMonitor::observe(MonoTime now, const LogAppended& appended) {
   has_synced_ = true;
   if (appended.sync_time.ns > 0) syncs_.add(appended.sync_time);
+  if (appended.sync_time < stall_min) return;
+  if (now - last_stall_.at >= stall_gap_min) previous_stall_ = last_stall_;
+  last_stall_ = {now, appended.sync_time};
 }
 
 // A busy thread gets the CPU and uses it. A starved one lags although it runs little, or much less than its peers.
@@ -61,15 +70,20 @@ bool HealthMonitor::was_second_busy() const {
   if (load_.cpu_percent < 20 || (!load_.is_saturated && lags_.last_second() < milliseconds(10))) return false;
   std::vector<std::int64_t> percents;
   for (const auto& [node, peer] : peers_) percents.push_back(peer.is_comparable ? peer.health.cpu_percent() : 0);
-  return 2 * std::int64_t{load_.cpu_percent} >= median_of_known(std::move(percents), false);
+  return 2 * std::int64_t{load_.cpu_percent} >= lower_median_of_known(std::move(percents));
 }
 
-// This is the upper median, so that fewer than half of the nodes can be much slower than it.
-Duration HealthMonitor::peers_median(std::uint32_t (peer::Health::*field_us)() const) const {
+// This takes the upper median, so that fewer than half of the nodes can be much slower than it.
+void HealthMonitor::add_peers(std::uint32_t (peer::Health::*field_us)() const, DelayComparison& delay) const {
   std::vector<std::int64_t> values;
   values.reserve(peers_.size());
-  for (const auto& [node, peer] : peers_) values.push_back(peer.is_comparable ? (peer.health.*field_us)() : 0);
-  return DelayWindow::from_us(median_of_known(std::move(values), true));
+  for (const auto& [node, peer] : peers_) {
+    if (const std::uint32_t us = (peer.health.*field_us)(); peer.is_comparable && us > 0) values.push_back(us);
+  }
+  if (values.empty()) return;
+  std::ranges::sort(values);
+  delay.peers = DelayWindow::from_us(values[values.size() / 2]);
+  delay.faster_peers = DelayWindow::from_us(values[(values.size() - 1) / 4]);
 }
 
 Duration HealthMonitor::network_delay(std::size_t count) const {
@@ -77,7 +91,7 @@ Duration HealthMonitor::network_delay(std::size_t count) const {
   values.reserve(peers_.size());
   for (const auto& [node, peer] : peers_)
     values.push_back(peer.is_comparable ? peer.round_trips.reached_in(count).ns : 0);
-  return {median_of_known(std::move(values), false)};
+  return {lower_median_of_known(std::move(values))};
 }
 
 PerResource<DelayComparison> HealthMonitor::compare() const {
@@ -87,21 +101,22 @@ PerResource<DelayComparison> HealthMonitor::compare() const {
   }
   const Duration lag = lags_.reached_in(reported_seconds);
   PerResource<DelayComparison> delays;
-  delays.of(NodeResource::Cpu) = {lags_.reached_in(sustained_seconds), lags_.last_second(),
-                                  peers_median(&peer::Health::lag_us), noticeable_delay};
-  delays.of(NodeResource::Disk) = {syncs_.reached_in(sustained_seconds),
-                                   syncs_.last_second(),
-                                   peers_median(&peer::Health::sync_us),
-                                   {noticeable_delay.ns + lag_allowance * lag.ns}};
-  delays.of(NodeResource::Network) = {network_delay(sustained_seconds),
-                                      last_round_trip,
-                                      peers_median(&peer::Health::round_trip_us),
-                                      {noticeable_round_trip.ns + lag_allowance * lag.ns}};
+  DelayComparison& cpu = delays.of(NodeResource::Cpu);
+  cpu = {lags_.reached_in(sustained_seconds), lags_.last_second(), noticeable_delay};
+  add_peers(&peer::Health::lag_us, cpu);
+  DelayComparison& disk = delays.of(NodeResource::Disk);
+  disk = {std::max(syncs_.reached_in(sustained_seconds), previous_stall_.length),
+          syncs_.last_second(),
+          {noticeable_delay.ns + lag_allowance * lag.ns}};
+  add_peers(&peer::Health::sync_us, disk);
+  DelayComparison& network = delays.of(NodeResource::Network);
+  network = {network_delay(sustained_seconds), last_round_trip, {noticeable_round_trip.ns + lag_allowance * lag.ns}};
+  add_peers(&peer::Health::round_trip_us, network);
   // Frames wait in front of a thread that never catches up, so its round trips say nothing about the network.
   if (saturated_seconds_.count() >= reported_seconds) {
-    DelayComparison backlog = std::exchange(delays.of(NodeResource::Network), {});
+    DelayComparison backlog = std::exchange(network, {});
     backlog.margin = noticeable_round_trip;
-    if (backlog.sustained.ns > lag_allowance * lag.ns) delays.of(NodeResource::Cpu) = backlog;
+    if (backlog.sustained.ns > lag_allowance * lag.ns) cpu = backlog;
   }
   return delays;
 }
@@ -114,6 +129,9 @@ void HealthMonitor::end_second(MonoTime now, Outputs& out) {
   second_began_ = now;
   syncs_.end_second();
   lags_.end_second();
+  const bool was_paused = lags_.reached_in(1).ns >= stall_min.ns / 2;  // which also prolongs a sync
+  if (was_paused || now - previous_stall_.at > stall_remembered_for) previous_stall_.length = {};
+  if (now - last_stall_.at > stall_remembered_for) last_stall_.length = {};
   std::erase_if(peers_, [now](const auto& entry) { return now - entry.second.heard_at > health_valid_for; });
   for (auto& [node, peer] : peers_) peer.round_trips.end_second();
   (saturated_seconds_ <<= 1)[0] = load_.is_saturated;
@@ -122,12 +140,18 @@ void HealthMonitor::end_second(MonoTime now, Outputs& out) {
   own_.set_is_busy(busy_seconds_.count() >= reported_seconds);
   degradation_.update(now, compare(), own_.is_busy(), out);
 
-  own_.set_sync_us(to_health_us(syncs_.reached_in(reported_seconds)));
+  own_.set_sync_us(to_health_us(std::max(syncs_.reached_in(reported_seconds), last_stall_.length)));
   own_.set_lag_us(to_health_us(lags_.reached_in(reported_seconds)));
   own_.set_round_trip_us(to_health_us(network_delay(reported_seconds)));
   own_.set_cpu_percent(load_.cpu_percent);
   own_.set_is_slow(degradation_.is_slow());
   own_.set_withheld_percent(degradation_.withheld_percent());
+  // The threads of a process share its machine, but one with little traffic measures too little to notice a fault.
+  for (const auto& [node, peer] : peers_) {
+    if (peer.is_remote) continue;
+    own_.set_is_slow(own_.is_slow() || peer.health.is_slow());
+    own_.set_withheld_percent(std::max(own_.withheld_percent(), peer.health.withheld_percent()));
+  }
   // Without traffic, a slow disk would seem to have recovered.
   if (degradation_.conditions().of(NodeResource::Disk).state == ResourceCondition::State::Slow)
     proposals_.probe_disk(out);
@@ -140,8 +164,9 @@ void HealthMonitor::clock_received(MonoTime now, NodeId from, const peer::Clock&
   if (is_new) {
     const auto self = std::ranges::find(config_.members, config_.node, &Member::node);
     const auto other = std::ranges::find(config_.members, from, &Member::node);
-    peer.is_remote = self != config_.members.end() && other != config_.members.end() && self->domain != other->domain;
-    peer.is_comparable = peer.is_remote && self->region == other->region;
+    const bool are_known = self != config_.members.end() && other != config_.members.end();
+    peer.is_remote = !are_known || self->domain != other->domain;
+    peer.is_comparable = are_known && peer.is_remote && self->region == other->region;
   }
   peer.heard_at = now;
   peer.health = clock.health();
@@ -156,7 +181,12 @@ void HealthMonitor::add_to_clock(MonoTime now, NodeId to, peer::Clock& clock) co
   if (config_.level < levels::degraded_nodes) return;
   peer::Health& health = *clock.mutable_health() = own_;
   health.set_sent_us(to_health_us({now.ns}));
-  if (const auto peer = peers_.find(to); peer != peers_.end()) {
+  const auto peer = peers_.find(to);
+  if (peer == peers_.end() || !peer->second.is_remote) {  // Two threads must not keep each other slow.
+    health.set_is_slow(degradation_.is_slow());
+    health.set_withheld_percent(degradation_.withheld_percent());
+  }
+  if (peer != peers_.end()) {
     health.set_echo_us(peer->second.health.sent_us() + to_health_us(now - peer->second.heard_at));
   } else if (own_.withheld_percent() > 0) {
     clock.set_unfit(true);  // An older version would hand the shards straight back.
@@ -193,8 +223,9 @@ void HealthMonitor::report(NodePerformance& performance) const {
 
 void HealthMonitor::check_invariants() const {
   degradation_.check_invariants();
-  CHASQUI_ASSERT(own_.is_slow() == degradation_.is_slow() && own_.withheld_percent() == degradation_.withheld_percent(),
-                 "the neighbours hear of the current decision");
+  CHASQUI_ASSERT(
+      (own_.is_slow() || !degradation_.is_slow()) && own_.withheld_percent() >= degradation_.withheld_percent(),
+      "the neighbours hear of the current decision");
   CHASQUI_ASSERT(!peers_.contains(config_.node), "a node is compared with other nodes");
   CHASQUI_ASSERT(!last_step_ || lag_probe_ > *last_step_, "a probe that is due has run");
 }

@@ -29,7 +29,7 @@ class HealthMonitor {
   // Must be called in each step before its timers run. `timer` is the earliest of them.
   void observe_timers(MonoTime now, MonoTime timer);
   void observe(const Tick& tick) { load_ = tick; }
-  void observe(const LogAppended& appended);
+  void observe(MonoTime now, const LogAppended& appended);
   [[nodiscard]] bool has_second_passed(MonoTime now) const { return now - second_began_ >= seconds(1); }
   void end_second(MonoTime now, Outputs& out);
   [[nodiscard]] MonoTime next_deadline() const { return lag_probe_; }
@@ -40,7 +40,7 @@ class HealthMonitor {
 
   // `node` is this node or a neighbour.
   [[nodiscard]] Willingness willingness(NodeId node, ShardId shard) const;
-  [[nodiscard]] bool is_slow() const { return degradation_.is_slow(); }
+  [[nodiscard]] bool is_slow() const { return own_.is_slow(); }
   void report(NodePerformance& performance) const;
   void check_invariants() const;
 
@@ -52,8 +52,12 @@ class HealthMonitor {
     peer::Health health;
     DelayWindow round_trips;
   };
+  struct Stall {
+    MonoTime at;
+    Duration length;  // zero once it is forgotten
+  };
 
-  [[nodiscard]] Duration peers_median(std::uint32_t (peer::Health::*field_us)() const) const;
+  void add_peers(std::uint32_t (peer::Health::*field_us)() const, DelayComparison& delay) const;
   // The delay within which this node reaches half of the comparable peers, by DelayWindow::reached_in(count).
   [[nodiscard]] Duration network_delay(std::size_t count) const;
   [[nodiscard]] bool was_second_busy() const;
@@ -63,6 +67,8 @@ class HealthMonitor {
   const NodeConfig& config_;
   Proposals& proposals_;
   DelayWindow syncs_;
+  Stall last_stall_;  // of the disk
+  Stall previous_stall_;
   DelayWindow lags_;
   bool has_synced_ = false;  // in the current second
   std::bitset<DelayWindow::length_s> busy_seconds_;
@@ -73,7 +79,7 @@ class HealthMonitor {
   MonoTime lag_probe_ = MonoTime::never();
   std::uint32_t lag_probes_left_ = 0;
   std::map<NodeId, Peer> peers_;  // the neighbours that have reported their health lately
-  peer::Health own_;              // as of the last second
+  peer::Health own_;              // as of the last second, with the decision for the whole process
   Degradation degradation_;
 };
 
