@@ -114,7 +114,10 @@ absl::StatusOr<ApiClient> open_admin_api(const Options& options) {
   if (options.admin.action->needs_socket) {
     return usage_error("this action needs the admin socket: run it on the server, and pass --data-dir DIR");
   }
-  return ApiClient::logged_in(options);
+  absl::StatusOr<ApiClient> client = ApiClient::logged_in(options);
+  if (client.ok() || has_stored_login(options.home)) return client;
+  return absl::Status(client.status().code(),
+                      absl::StrCat(client.status().message(), "; or on a node, pass --data-dir DIR"));
 }
 
 // The server counts one page at a time.

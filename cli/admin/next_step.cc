@@ -1,6 +1,7 @@
 #include "cli/admin/next_step.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -15,7 +16,11 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
   const auto step = [&here](const char* action, const std::string& arguments, std::string message) {
     return NextStep{action, std::move(message), absl::StrCat("chasqui cluster ", action, arguments, here)};
   };
+  std::set<std::uint64_t> running;  // even if this node cannot reach them
   for (const boost::json::object& warning : objects_at(status, "warnings")) {
+    if (string_at(warning, "code") == "link_down") {
+      for (const std::uint64_t node : numbers_at(warning, "nodes")) running.insert(node);
+    }
     if (string_at(warning, "code") == "started_empty")
       return step("advise", " --config FILE", "Unless this server is meant to be new, stop it, and run");
     // Nodes that refuse this one are running, and may be the ones with the right data.
@@ -37,6 +42,7 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
       if (string_at(process, "standing") == "serves") ++serving;
       continue;
     }
+    if (running.contains(number_at(process, "process"))) continue;
     missing.push_back(number_at(process, "process"));
     if (!flag_at(process, "awaits_repair")) candidates.push_back(process);
   }
@@ -53,8 +59,10 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
   const std::string start =
       absl::StrCat("Start ", number_list("node", missing, 5), " with the original data if you can. ");
   if (number_at(status, "without_majority") > 0) {
+    if (missing.empty() && !running.empty()) return std::nullopt;
     return step("recover", " --dry-run --config FILE",
-                start + "If that data is permanently lost, stop all nodes, and name each survivor in");
+                start + "If they are running, check the network. " +
+                    "If that data is permanently lost, stop all nodes, and name each survivor in");
   }
   const std::vector<std::uint64_t> with_map = numbers_at(status, "map_at");
   const auto is_missing = [&missing](std::uint64_t node) { return std::ranges::count(missing, node) > 0; };

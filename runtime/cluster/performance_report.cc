@@ -62,12 +62,16 @@ void add_slow_links(std::span<const NodePerformance> threads, PerformanceReport&
 std::string degradation_message(ProcessId process, const PerformanceReport::Degraded& degraded) {
   const ResourceWords& words = resource_words[degraded.resource()];
   if (degraded.is_recovering()) {
-    return absl::StrCat("Node ", process.value(), " had ", words.problem,
-                        ". If it stays as fast as the other nodes, it takes its shards back within ten minutes.");
+    return absl::StrCat(
+        "Node ", process.value(), " had ", words.problem,
+        ". If it stays as fast as the other nodes, it takes its shards back in a minute, or later after a relapse.");
   }
-  return absl::StrCat("Node ", process.value(), " has ", words.problem, ": ", words.measurement, " ", degraded.own_ms(),
-                      " ms, compared with ", degraded.peers_ms(),
-                      " ms on the other nodes. It hands its shards to faster nodes until it recovers. ", words.advice);
+  return absl::StrCat("Node ", process.value(), " has ", words.problem, ": ", words.measurement, " at least ",
+                      degraded.own_ms(), " ms, compared with ", degraded.peers_ms(),
+                      " ms on the other nodes. It hands its shards to faster nodes until it recovers. ", words.advice,
+                      static_cast<NodeResource>(degraded.resource()) == NodeResource::Disk
+                          ? ""
+                          : " Its own clients stay slow, so take it out of your load balancer meanwhile.");
 }
 
 }  // namespace
@@ -92,10 +96,23 @@ void PerformanceMeter::add_stages(MonoTime now, std::span<const NodePerformance>
   }
 }
 
+// This covers a standalone server and a slow majority. The threshold is that of ChasquiDiskSlow and
+// ChasquiEventLoopLagging (packaging/prometheus/alerts.yml).
+void PerformanceMeter::add_strained_resources(std::span<const NodePerformance> threads, PerformanceReport& report) {
+  for (const auto& [resource, delay] : {std::pair(NodeResource::Disk, &NodePerformance::disk_sync),
+                                        std::pair(NodeResource::Cpu, &NodePerformance::loop_lag)}) {
+    auto& samples = strained_samples_.of(resource);
+    (samples <<= 1)[0] = !report.stages().empty();  // The median of an idle node can be a single old measurement.
+    if (std::ranges::none_of(threads, [](Duration time) { return time > milliseconds(100); }, delay)) samples.reset();
+    if (samples.count() >= 4 && report.degraded().empty()) report.add_strained(static_cast<std::uint32_t>(resource));
+  }
+}
+
 bool PerformanceMeter::sample(MonoTime now, std::span<const NodePerformance> threads) {
   PerformanceReport report;
   add_stages(now, threads, report);
   add_degraded_resources(threads, report);
+  add_strained_resources(threads, report);
   add_slow_links(threads, report);
   report.set_sample(report_.sample());
   if (report.SerializeAsString() == report_.SerializeAsString()) return false;
@@ -113,6 +130,15 @@ void add_performance_warnings(const NodeReports& reports, StatusWarnings& warnin
                           node_resource_names[degraded.resource()],
                           {process.value()},
                           degradation_message(process, degraded)});
+    }
+    for (const std::uint32_t resource : report->performance().strained()) {
+      if (resource >= node_resource_names.size()) continue;
+      const ResourceWords& words = resource_words[resource];
+      warnings.push_back({"node_slow",
+                          node_resource_names[resource],
+                          {process.value()},
+                          absl::StrCat("Node ", process.value(), " is overloaded or has ", words.problem, ": ",
+                                       words.measurement, " over 100 ms. ", words.advice)});
     }
     for (const std::uint64_t other : report->performance().slow_links())
       links.insert(std::minmax({process.value(), other}));

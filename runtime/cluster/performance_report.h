@@ -1,6 +1,7 @@
 // Turns the core nodes' measurements of their speed into metrics, a part of the node report, and status warnings.
 #pragma once
 
+#include <bitset>
 #include <boost/json.hpp>
 #include <span>
 
@@ -26,12 +27,15 @@ class PerformanceMeter {
   };
   void add_stages(MonoTime now, std::span<const NodePerformance> threads, peer::NodeReport::Performance& report);
 
+  void add_strained_resources(std::span<const NodePerformance> threads, peer::NodeReport::Performance& report);
+
+  PerResource<std::bitset<12>> strained_samples_;           // the last minute
   std::array<Total, message_stage_names.size()> totals_{};  // at the last sample
   MonoTime sampled_at_;
   peer::NodeReport::Performance report_;
 };
 
-// Appends node_degraded for each node and resource, and link_slow for each pair of nodes.
+// Appends node_degraded or node_slow for each node and resource, and link_slow for each pair of nodes.
 void add_performance_warnings(const NodeReports& reports, StatusWarnings& warnings);
 void describe_performance(const peer::NodeReport::Performance& report, api::ClusterNode& node);
 

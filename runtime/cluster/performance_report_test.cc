@@ -28,6 +28,24 @@ TEST(PerformanceMeter, reports_the_last_interval_of_all_threads_and_nothing_new_
   EXPECT_FALSE(meter.sample(at_second(20), threads));
 }
 
+TEST(PerformanceMeter, reports_a_disk_that_stays_slow_under_traffic_without_any_peers) {
+  PerformanceMeter meter;
+  std::array<NodePerformance, 1> threads;
+  std::int64_t second = 0;
+  const auto is_strained_after = [&](int samples, int sync_ms, std::uint32_t messages) {
+    threads[0].disk_sync = milliseconds(sync_ms);
+    for (int i = 0; i < samples; ++i) {
+      threads[0].stages.of(MessageStage::Apply).add({}, messages);
+      meter.sample(at_second(second += 5), threads);
+    }
+    return !meter.report().strained().empty();
+  };
+  EXPECT_FALSE(is_strained_after(20, 300, 0));
+  EXPECT_FALSE(is_strained_after(3, 300, 1));
+  EXPECT_TRUE(is_strained_after(1, 300, 1));
+  EXPECT_FALSE(is_strained_after(1, 5, 1));
+}
+
 TEST(PerformanceMeter, warns_once_of_each_resource_and_link_and_skips_resources_of_newer_versions) {
   std::array<NodePerformance, 2> threads;
   threads[0].conditions.of(NodeResource::Disk).state = ResourceCondition::State::Recovering;
@@ -44,7 +62,8 @@ TEST(PerformanceMeter, warns_once_of_each_resource_and_link_and_skips_resources_
   StatusWarnings warnings;
   add_performance_warnings({{ProcessId(1), &first}, {ProcessId(2), &second}}, warnings);
   ASSERT_EQ(warnings.size(), 2U);
-  EXPECT_TRUE(warnings[0].message.starts_with("Node 2 has a slow disk: a sync took 300 ms, compared with 2 ms"));
+  EXPECT_TRUE(
+      warnings[0].message.starts_with("Node 2 has a slow disk: a sync took at least 300 ms, compared with 2 ms"));
   EXPECT_EQ(warnings[1].nodes, (std::vector<std::uint64_t>{1, 2}));
 }
 

@@ -26,6 +26,7 @@
 #include "runtime/base/locked_map_cache.h"
 #include "runtime/base/shared_placement.h"
 #include "runtime/cluster/cell_load.h"
+#include "runtime/cluster/link_report.h"
 #include "runtime/cluster/peer_exchange.h"
 #include "runtime/cluster/peer_memory.h"
 #include "runtime/cluster/performance_report.h"
@@ -169,6 +170,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   WarningLog warning_log_;
   CellLoadMeter cell_load_;
   PerformanceMeter performance_;
+  LinkMeter link_meter_;
   std::function<void(const absl::Status&)> failed_;
   std::optional<storage::DirectoryLock> lock_;  // of the data directory
   ClusterPlan plan_;

@@ -64,6 +64,7 @@ void ProcessNodes::update_report() {
   report_ = make_own_report(config_, tls_.get(), uses_certificates ? peer_tls_.get() : nullptr);
   cell_load_.add_to(report_);
   *report_.mutable_performance() = performance_.report();
+  *report_.mutable_links() = link_meter_.report();
   if (bucket_monitor_) *report_.mutable_object_store() = bucket_monitor_->report();
   secrets_.add_to(report_);
   *report_.mutable_faults() = fault_monitor_.faults();
@@ -91,6 +92,7 @@ StatusWarnings ProcessNodes::warnings() const {
     return one.first != plan_.process && !exchange_->links().is_linked(one.first);
   });
   add_performance_warnings(of_linked, all);
+  add_link_warnings(of_linked, all);
   add_certificate_warnings(reports, now().wall, all);
   add_bucket_warnings(reports, all);
   add_setting_warnings(reports, plan_.process, all);
@@ -115,8 +117,14 @@ void ProcessNodes::measure_cells() {
     }
   };
   nodes_.at_each(add, [this, sum, threads] {
+    std::map<ProcessId, bool> is_linked;
+    for (const PeerProcess& other : plan_.others) {
+      if (!other.is_removed && plan_.is_neighbour(other.process))
+        is_linked[other.process] = exchange_->links().is_linked(other.process);
+    }
+    const bool have_links_changed = link_meter_.sample(is_linked);
     const bool has_load_changed = cell_load_.sample(mono_now(), *sum);
-    if (performance_.sample(mono_now(), *threads) || has_load_changed) update_report();
+    if (performance_.sample(mono_now(), *threads) || has_load_changed || have_links_changed) update_report();
     nodes_.after(seconds(5), [this] { measure_cells(); });
   });
 }

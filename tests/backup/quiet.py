@@ -34,7 +34,7 @@ class Site(BackupSite):
         """Omits the warnings that are true of the machine that runs the test."""
         lines = [(path.stem, line) for path in sorted(self.root.glob("data-*.log")) for line in path.read_text().split("\n")[:-1]]
         loud = [f"{name}: {line}" for name, line in lines if json.loads(line)["level"] != "info"]
-        return [line for line in loud if not any(text in line for text in ("running as root", "disk_slow", "node_degraded"))]
+        return [line for line in loud if not any(text in line for text in ("running as root", "disk_slow", "node_slow"))]
 
     def roll(self) -> None:
         for node in sorted(self.servers):

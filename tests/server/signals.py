@@ -19,6 +19,11 @@ from pyharness.waiting import wait_for
 
 
 class Site(Deployment):
+    detours: dict[tuple[int, int], str] = {}  # the address at which a node reaches a peer
+
+    def _peer_entry(self, node: int, peer: int) -> str:
+        return f'{{node = {peer}, address = "{self.detours.get((node, peer), self.peer_address(peer))}"}}'
+
     def config(self, node: int) -> str:
         return super().config(node) + f'\n[metrics]\nlisten = "{self.host}:{7600 + node}"\n'
 
@@ -169,6 +174,38 @@ def large_cluster_expects_only_the_links_that_it_keeps(deploy: Deploy) -> None:
         wait_for("no link is missing", lambda: not any(missing()))
         site.stop(12)
         wait_for("a link is missing", lambda: max(missing()) == 1)
+
+
+@scenario
+def slow_disk_is_reported_without_peers(deploy: Deploy) -> None:
+    with deploy() as site:
+        disk = FaultyDisk(site, 1)
+        site.start_and_register()
+        disk.set_faults(sync_delay_ms=200)
+
+        def send_and_list() -> list[str]:
+            site.user(1, "send", "ana", "hola")
+            return [warning["subject"] for warning in site.warnings("node_slow")]
+
+        wait_for("the status names the disk", lambda: "disk" in send_and_list(), 90)
+        disk.set_faults()
+        wait_for("the warning ends", lambda: not send_and_list(), 90)
+
+
+@scenario
+def cut_link_is_named_on_every_node(deploy: Deploy) -> None:
+    with deploy(3) as site, Proxy(site.peer_address(1)) as first, Proxy(site.peer_address(2)) as second:
+        site.detours = {(2, 1): first.address, (1, 2): second.address}
+        site.start_all()
+        for proxy in (first, second):
+            proxy.set_faults(isHeld=True)
+        for node in site.nodes:
+            wait_for(f"node {node} names the link", lambda: "Nodes 1 and 2 are running" in site.cluster(node, "status").stderr, 90)
+            status = site.cluster(node, "status")
+            assert "Start node" not in status.stdout + status.stderr
+        for proxy in (first, second):
+            proxy.set_faults()
+        wait_for("the warning ends", lambda: not site.warnings("link_down"), 90)
 
 
 if __name__ == "__main__":
