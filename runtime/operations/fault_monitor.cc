@@ -99,10 +99,13 @@ struct FaultMonitor::Findings {
 
 void FaultMonitor::look() {
   const auto findings = std::make_shared<Findings>();
-  const auto visit = [findings, placement = nodes_.placement()](Reactor& reactor) {
+  // A scan seeks in every shard, so it is less frequent.
+  const bool scans_webhooks = looks_++ % 3 == 0;
+  if (!scans_webhooks) findings->stuck_webhooks = stuck_webhooks_;
+  const auto visit = [findings, scans_webhooks, placement = nodes_.placement()](Reactor& reactor) {
     std::vector<ShardId>& led = findings->shards_led.emplace_back();
     for (const ShardId id : placement->shards_at(reactor.node_id())) {
-      if (reactor.standing(id).leader == reactor.node_id()) led.push_back(id);
+      if (scans_webhooks && reactor.standing(id).leader == reactor.node_id()) led.push_back(id);
     }
     findings->is_clock_unconfirmed |= !reactor.watch().permit.is_clock_confirmed;
     for (const FloodMeter::Flood& flood : reactor.flood_meter().floods(mono_now())) findings->floods.insert(flood);
@@ -143,7 +146,7 @@ void FaultMonitor::publish(const Findings& findings) {
     flood.set_user(user.value());
     flood.set_limit(std::string(limit_rows()[static_cast<std::size_t>(limit)].name));
   }
-  stuck_webhooks_ = findings.stuck_webhooks.size();
+  stuck_webhooks_ = findings.stuck_webhooks;
   flooding_users_ = findings.floods.size();
   if (current.SerializeAsString() == faults_.SerializeAsString()) return;
   faults_ = std::move(current);
@@ -151,7 +154,7 @@ void FaultMonitor::publish(const Findings& findings) {
 }
 
 void FaultMonitor::add_stats(boost::json::object& stats) const {
-  stats["webhooks_stuck"] = stuck_webhooks_;
+  stats["webhooks_stuck"] = stuck_webhooks_.size();
   stats["users_flooding"] = flooding_users_;
 }
 

@@ -6,6 +6,7 @@
 
 #include <boost/json.hpp>
 #include <functional>
+#include <set>
 #include <utility>
 
 #include "proto/node_report.pb.h"
@@ -35,7 +36,8 @@ class FaultMonitor {
   std::function<void()> changed_;
   peer::NodeReport::Faults faults_;
   bool was_clock_unconfirmed_ = false;
-  std::size_t stuck_webhooks_ = 0;  // this and the next: including those that do not fit into faults_
+  std::uint64_t looks_ = 0;
+  std::set<UserId> stuck_webhooks_;  // this and the next: including those that do not fit into faults_
   std::size_t flooding_users_ = 0;
   Worker reader_{1, 1};
 };

@@ -132,9 +132,10 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
 
   // process_warnings.cc
   [[nodiscard]] absl::Status collect_secrets();
-  void update_report();  // after a change of the certificates or the cluster map
-  void log_warnings();   // repeats itself
-  void measure_cells();  // repeats itself
+  void update_report();        // after a change of the certificates or the cluster map
+  void update_measurements();  // the part of the report that changes often
+  void log_warnings();         // repeats itself
+  void measure_cells();        // repeats itself
   void add_warning_stats(boost::json::object& stats) const;
 
   // process_bucket.cc

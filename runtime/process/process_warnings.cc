@@ -62,13 +62,18 @@ void ProcessNodes::update_report() {
   const auto has_certificate = [](const PeerProcess& other) { return !other.is_removed && other.key.empty(); };
   const bool uses_certificates = !member_ || std::ranges::any_of(plan_.others, has_certificate);
   report_ = make_own_report(config_, tls_.get(), uses_certificates ? peer_tls_.get() : nullptr);
-  cell_load_.add_to(report_);
-  *report_.mutable_performance() = performance_.report();
-  *report_.mutable_links() = link_meter_.report();
   if (bucket_monitor_) *report_.mutable_object_store() = bucket_monitor_->report();
   secrets_.add_to(report_);
   *report_.mutable_faults() = fault_monitor_.faults();
   report_.set_identity(identity_->get().SerializeAsString());
+  update_measurements();
+}
+
+void ProcessNodes::update_measurements() {
+  report_.clear_cells();
+  cell_load_.add_to(report_);
+  *report_.mutable_performance() = performance_.report();
+  *report_.mutable_links() = link_meter_.report();
   if (exchange_) exchange_->links().set_report(report_);
 }
 
@@ -124,7 +129,7 @@ void ProcessNodes::measure_cells() {
     }
     const bool have_links_changed = link_meter_.sample(is_linked);
     const bool has_load_changed = cell_load_.sample(mono_now(), *sum);
-    if (performance_.sample(mono_now(), *threads) || has_load_changed || have_links_changed) update_report();
+    if (performance_.sample(mono_now(), *threads) || has_load_changed || have_links_changed) update_measurements();
     nodes_.after(seconds(5), [this] { measure_cells(); });
   });
 }
