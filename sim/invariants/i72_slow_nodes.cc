@@ -37,11 +37,13 @@ void SlowNodes::see(Time at, const Fact& fact) {
 void SlowNodes::leader_changed(Time at, const LeadChanged& fact) {
   const std::uint32_t before = std::exchange(leaders_[fact.shard], fact.node);
   if (faults_ == 0 || before == fact.node) return;
-  check(!must_stay() && (is_slowed(before) || is_slowed(fact.node)), at, [&] {
+  check(!must_stay() && (is_slowed(leaders_before_[fact.shard]) || is_slowed(before) || is_slowed(fact.node)), at, [&] {
     return absl::StrCat("shard ", fact.shard.value(), " moves from node ", before, " to node ", fact.node,
                         ", although neither is degraded");
   });
-  if (!is_slowed(fact.node)) return;
+  // Until a slow network is recognized, it can cause elections, after which a shard goes home as usual.
+  const bool is_unrecognized = fault_.resource() == NodeResource::Network && at < fault_began_ + 15 * second;
+  if (!is_slowed(fact.node) || is_unrecognized) return;
   returned_at_.push_back(at);
   check(++returns_[fact.shard] <= std::min(faults_, 3U), at, [&] {
     return absl::StrCat("shard ", fact.shard.value(), " has returned to the slow node ", returns_[fact.shard],

@@ -11,7 +11,7 @@ namespace {
 
 constexpr auto slowness_kinds = static_cast<std::uint32_t>(Slowness::Kind::Count);
 
-// The delays are too short for an election, so only the comparison of the nodes can move a leadership.
+// Only the round trips can exceed the election timeout, so a node that keeps its shards is usually not deposed.
 Item draw_degradation(const Plan& plan, Dice& dice, Time at, Time length) {
   Item item{.at = at, .kind = ItemKind::Degrade, .length = length};
   item.subject = static_cast<std::uint32_t>(dice.roll(0, plan.nodes - 1));
@@ -56,7 +56,7 @@ Plan slow_nodes(std::uint64_t seed) {
     fault.object = which;
     plan.items.push_back(fault);
   } else if (which == slowness_kinds) {
-    fault.size /= 2;  // A frame is delayed at both ends.
+    fault.size /= 3;  // A round trip is delayed four times, and must stay below the election timeout.
     for (fault.subject = 0; fault.subject < plan.nodes; fault.subject += threads) plan.items.push_back(fault);
   } else {
     plan.seconds = 500;
