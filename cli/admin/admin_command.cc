@@ -115,9 +115,8 @@ absl::StatusOr<ApiClient> open_admin_api(const Options& options) {
     return usage_error("this action needs the admin socket: run it on the server, and pass --data-dir DIR");
   }
   absl::StatusOr<ApiClient> client = ApiClient::logged_in(options);
-  if (client.ok() || has_stored_login(options.home)) return client;
-  return absl::Status(client.status().code(),
-                      absl::StrCat(client.status().message(), "; or on a node, pass --data-dir DIR"));
+  if (exit_code(client.status()) != exit_usage || has_stored_login(options.home)) return client;
+  return usage_error(absl::StrCat(client.status().message(), "; or on a node, pass --data-dir DIR"));
 }
 
 // The server counts one page at a time.
