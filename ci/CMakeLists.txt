@@ -7,7 +7,7 @@ endfunction()
 
 chasqui_wanted(wanted checks)
 if(wanted)
-  foreach(check includes determinism points tidy pages format version self_test)
+  foreach(check includes determinism points invariants tidy pages format version self_test)
     chasqui_check(${check} ${CMAKE_SOURCE_DIR}/ci/checks/${check})
   endforeach()
   chasqui_check(install_deps ${CMAKE_SOURCE_DIR}/ci/install_deps_test)

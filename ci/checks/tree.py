@@ -8,18 +8,19 @@ import argparse
 import pathlib
 import re
 import sys
+from collections.abc import Collection, Iterable
 
 CODE_SUFFIXES = {".h", ".cc"}
 SKIPPED = {"build", ".git", ".chasqui", ".chasqui-demo", ".cache", "node_modules", "dist", "gen"}
 
 
-def arguments(description):
+def arguments(description: str | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=description)
     parser.add_argument("--root", type=pathlib.Path, default=pathlib.Path(__file__).resolve().parents[2])
     return parser.parse_args()
 
 
-def files(root, suffixes=None, under=()):
+def files(root: pathlib.Path, suffixes: Collection[str] | None = None, under: Iterable[str] = ()) -> list[pathlib.Path]:
     """Paths relative to root, sorted; `under` names folders, all of the tree if it is empty."""
     starts = [root / folder for folder in under] or [root]
     found = []
@@ -38,10 +39,10 @@ _COMMENT_OR_STRING = re.compile(
 )
 
 
-def code_only(text):
+def code_only(text: str) -> str:
     """The text with comments and the insides of strings blanked, lines and columns kept."""
 
-    def blank(match):
+    def blank(match: re.Match[str]) -> str:
         # A quote between digits is a separator (1'000), not a character.
         if match.group(0)[0] == "'" and match.start() > 0 and text[match.start() - 1].isalnum():
             return match.group(0)
@@ -50,20 +51,20 @@ def code_only(text):
     return _COMMENT_OR_STRING.sub(blank, text)
 
 
-def numbered_lines(text):
+def numbered_lines(text: str) -> Iterable[tuple[int, str]]:
     return enumerate(text.split("\n"), start=1)
 
 
 class Findings:
-    def __init__(self, check):
+    def __init__(self, check: str) -> None:
         self.check = check
         self.count = 0
 
-    def add(self, path, line, sentence):
+    def add(self, path: pathlib.Path | str, line: int, sentence: str) -> None:
         self.count += 1
         print(f"{path}:{line}: {sentence}")
 
-    def exit(self, looked_at):
+    def exit(self, looked_at: int) -> None:
         """Ends the program. Looking at nothing is a failure: a check that sees no file can find nothing."""
         if looked_at == 0:
             print(f"{self.check}: found no file to look at: is --root right?")
