@@ -8,19 +8,18 @@ import argparse
 import pathlib
 import re
 import sys
-from collections.abc import Collection, Iterable
 
 CODE_SUFFIXES = {".h", ".cc"}
 SKIPPED = {"build", ".git", ".chasqui", ".chasqui-demo", ".cache", "node_modules", "dist", "gen"}
 
 
-def arguments(description: str | None) -> argparse.Namespace:
+def arguments(description):
     parser = argparse.ArgumentParser(description=description)
     parser.add_argument("--root", type=pathlib.Path, default=pathlib.Path(__file__).resolve().parents[2])
     return parser.parse_args()
 
 
-def files(root: pathlib.Path, suffixes: Collection[str] | None = None, under: Iterable[str] = ()) -> list[pathlib.Path]:
+def files(root, suffixes=None, under=()):
     """Paths relative to root, sorted; `under` names folders, all of the tree if it is empty."""
     starts = [root / folder for folder in under] or [root]
     found = []
@@ -39,10 +38,10 @@ _COMMENT_OR_STRING = re.compile(
 )
 
 
-def code_only(text: str) -> str:
+def code_only(text):
     """The text with comments and the insides of strings blanked, lines and columns kept."""
 
-    def blank(match: re.Match[str]) -> str:
+    def blank(match):
         # A quote between digits is a separator (1'000), not a character.
         if match.group(0)[0] == "'" and match.start() > 0 and text[match.start() - 1].isalnum():
             return match.group(0)
@@ -51,20 +50,20 @@ def code_only(text: str) -> str:
     return _COMMENT_OR_STRING.sub(blank, text)
 
 
-def numbered_lines(text: str) -> Iterable[tuple[int, str]]:
+def numbered_lines(text):
     return enumerate(text.split("\n"), start=1)
 
 
 class Findings:
-    def __init__(self, check: str) -> None:
+    def __init__(self, check):
         self.check = check
         self.count = 0
 
-    def add(self, path: pathlib.Path | str, line: int, sentence: str) -> None:
+    def add(self, path, line, sentence):
         self.count += 1
         print(f"{path}:{line}: {sentence}")
 
-    def exit(self, looked_at: int) -> None:
+    def exit(self, looked_at):
         """Ends the program. Looking at nothing is a failure: a check that sees no file can find nothing."""
         if looked_at == 0:
             print(f"{self.check}: found no file to look at: is --root right?")
