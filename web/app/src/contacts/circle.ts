@@ -4,7 +4,7 @@ import { computed } from '@preact/signals';
 
 import { texts } from '../i18n.js';
 import { appName } from '../push/display.js';
-import { listVersion, session } from '../session.js';
+import { listVersion, raiseList, session } from '../session.js';
 import { fingerprintOf, isNamed, type Circle } from './label.js';
 
 export function groupsOf({ conversations }: Account): Group[] {
@@ -24,15 +24,16 @@ export function nicknamed(account: Account): Person[] {
 }
 
 // Message requests and invitations are left out, so that a stranger cannot change anybody else's label.
-function collect(account: Account): Circle {
-  const t = texts.value;
-  const familiar = new Set([account.me, ...nicknamed(account)]);
+function contactsOf(account: Account): Person[] {
+  const chats = account.conversations.filter((chat) => !chat.isRequest && !chat.isBlocked && chat.lastActivity);
+  return [account.me, ...nicknamed(account), ...chats.flatMap(({ other }) => other ?? [])];
+}
+
+// This visits every member of every group, which is too slow to do for each message.
+function collect(contacts: Person[], groups: Group[], titles: string[]): Circle {
+  const familiar = new Set(contacts);
   const others = new Set<Person>();
-  const titles = [appName, t.you, t.notesToSelf, t.serverAdministration];
-  for (const chat of account.conversations)
-    if (chat.other && !chat.isRequest && !chat.isBlocked && chat.lastActivity) familiar.add(chat.other);
-  for (const group of groupsOf(account)) {
-    titles.push(group.name);
+  for (const group of groups) {
     const members = membersOf(group);
     // While one name is unknown, any member could have copied it.
     const target = members.some(lacksName) ? others : familiar;
@@ -43,7 +44,20 @@ function collect(account: Account): Circle {
   return { familiar, others, titles };
 }
 
-let last: { account: Account; fingerprint: string; circle: Circle } | undefined;
+function hasAllSenders({ familiar, others }: Circle, groups: Group[]): boolean {
+  for (const { messages } of groups)
+    for (const { from } of messages.values()) if (!familiar.has(from) && !others.has(from)) return false;
+  return true;
+}
+
+let membersVersion = 0;
+let last: { account: Account; inputs: string; fingerprint: string; circle: Circle } | undefined;
+
+// Call this when a group's members or their names may have changed.
+export function invalidateMembers(): void {
+  membersVersion++;
+  raiseList();
+}
 
 // The value stays the same object until a person or a name changes, so an ordinary message renders no label again.
 export const circle = computed((): Circle => {
@@ -54,9 +68,15 @@ export const circle = computed((): Circle => {
   }
   void listVersion.value;
   const { account } = current;
-  const next = collect(account);
+  const t = texts.value;
+  const [contacts, groups] = [contactsOf(account), groupsOf(account)];
+  const titles = [appName, t.you, t.notesToSelf, t.serverAdministration, ...groups.map(({ name }) => name)];
+  const inputs = JSON.stringify([membersVersion, contacts.map(fingerprintOf), groups.map(({ id }) => id), titles]);
+  if (last?.account !== account) last = undefined;
+  if (last?.inputs === inputs && hasAllSenders(last.circle, groups)) return last.circle;
+  const next = collect(contacts, groups, titles);
   const parts = [[...next.familiar].map(fingerprintOf), [...next.others].map(fingerprintOf), next.titles];
   const fingerprint = JSON.stringify(parts);
-  if (last?.account !== account || last.fingerprint !== fingerprint) last = { account, fingerprint, circle: next };
+  last = { account, inputs, fingerprint, circle: last?.fingerprint === fingerprint ? last.circle : next };
   return last.circle;
 });

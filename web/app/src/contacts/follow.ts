@@ -7,7 +7,7 @@ import { nameOf } from '../people.js';
 import { notifies, reloadPreferences, showsPreviews } from '../push/preferences.js';
 import { load, save, withNotificationLock } from '../push/store.js';
 import { connection, listVersion, raiseList } from '../session.js';
-import { circle, groupsOf, lacksName, membersOf, nicknamed } from './circle.js';
+import { circle, groupsOf, invalidateMembers, lacksName, membersOf, nicknamed } from './circle.js';
 import type { KnownSender } from './push_sender.js';
 
 const lookupsMax = 100; // per page load; opening a group fetches the rest of its names
@@ -57,6 +57,11 @@ function informWorker(): () => void {
 export function followNames(account: Account): () => void {
   const stops = [
     account.on('setting', raiseList),
+    account.on('groupInfo', invalidateMembers),
+    account.on('connection', invalidateMembers), // A tab that takes over the device reads the groups without an event.
+    account.on('fact', ({ value }) => {
+      if (value instanceof Object && 'handle' in value) invalidateMembers(); // The fact is a profile.
+    }),
     // The alert of a chat's first message needs the label sooner than raiseList() would provide it.
     account.on('message', ({ conversation: { other, isRequest, isBlocked } }) => {
       if (other && !isRequest && !isBlocked && !circle.peek().familiar.has(other)) listVersion.value++;
