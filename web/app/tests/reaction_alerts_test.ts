@@ -55,6 +55,17 @@ async function assertNoBanner(): Promise<void> {
   await page.evaluate(() => navigator.locks.request('chasqui notifications', () => undefined));
   assert.equal(await banner().count(), 0);
 }
+// Runs in the page. Returns false if truncation has cut off the word.
+function showsWord(root: Element, word: string): boolean {
+  const holder = [...root.querySelectorAll('bdi')].find(({ textContent }) => textContent?.includes(word));
+  if (!(holder?.firstChild instanceof Text)) return false;
+  const start = holder.firstChild.data.indexOf(word);
+  const range = new Range();
+  range.setStart(holder.firstChild, start);
+  range.setEnd(holder.firstChild, start + word.length);
+  const [inner, outer] = [range.getBoundingClientRect(), holder.getBoundingClientRect()];
+  return inner.left >= outer.left - 1 && inner.right <= outer.right + 1;
+}
 async function openSetting(): Promise<Locator> {
   await scene.ana.openSettings('notifications');
   return page.locator('.push-settings .stored-setting input');
@@ -177,13 +188,15 @@ test('a_push_opens_the_message_and_respects_hidden_previews', async () => {
 });
 
 test('the_screens_are_accessible_and_logging_out_erases_the_record', async () => {
-  await (await anaAsks(scene.direct, 'Can I pick you up 20 minutes early?')).react('👍');
-  const question = await anaAsks(scene.choir, 'Sunday at ten?');
+  await (await anaAsks(scene.direct, 'Can I pick you up 20 minutes early, or is that too soon?')).react('👍');
+  const question = await anaAsks(scene.choir, 'هل نلتقي يوم الأحد في العاشرة صباحًا أمام المدخل الرئيسي للمسرح؟');
   await checkScreens(scene.ana, async ({ check }) => {
     await scene.row('👍').waitFor();
     await question.react('🎉');
     await banner('🎉').hover();
     await check('reaction_alert', 'nav');
+    assert.ok(await scene.row('👍').evaluate(showsWord, 'Can'));
+    for (const place of [scene.row('🎉'), banner('🎉')]) assert.ok(await place.evaluate(showsWord, 'هل'));
     await question.react('');
     await (await openSetting()).scrollIntoViewIfNeeded();
     await check('reaction_setting', '.push-settings');

@@ -17,6 +17,7 @@ import { senderOf, type Subject } from './arrival.js';
 import { useAvoidField } from './avoid_field.js';
 import { describe } from './describe.js';
 import { banner } from './follow.js';
+import { ReactionLine } from './reaction_line.js';
 
 const shownMs = 6_000;
 
@@ -44,6 +45,7 @@ function Card({ subject }: { subject: Subject }): JSX.Element {
   const person = senderOf(subject);
   const sender = person && subject.conversation.isGroup ? nameOf(person) : '';
   const hasSender = sender !== '' && body.startsWith(`${sender}: `);
+  const text = hasSender ? body.slice(sender.length + 2) : body;
   return (
     <div
       ref={frame}
@@ -70,7 +72,7 @@ function Card({ subject }: { subject: Subject }): JSX.Element {
                 {': '}
               </span>
             )}
-            <bdi>{hasSender ? body.slice(sender.length + 2) : body}</bdi>
+            {subject.kind === 'reaction' ? <ReactionLine text={text} /> : <bdi>{text}</bdi>}
           </span>
         </span>
       </button>

@@ -4,6 +4,7 @@ import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 
 import { listedReaction } from '../alerts/arrival.js';
+import { ReactionLine } from '../alerts/reaction_line.js';
 import { isUnread } from '../chat_list.js';
 import { draftOf, draftSummary } from '../composer/draft.js';
 import { watchPending } from '../composer/outbox.js';
@@ -110,7 +111,11 @@ export function ChatRow({ conversation, tabIndex }: { conversation: Conversation
                     {': '}
                   </span>
                 )}
-                <bdi>{draft || reaction?.line('text') || (last ? plainText(last, t) : placeholder)}</bdi>
+                {reaction && !draft ? (
+                  <ReactionLine text={reaction.line('text')} />
+                ) : (
+                  <bdi>{draft || (last ? plainText(last, t) : placeholder)}</bdi>
+                )}
               </span>
             )}
             {hasFailed && <small class="trouble">{t.notSent}</small>}
