@@ -27,6 +27,8 @@ export function followDetails(account: Account): () => void {
   followed.value = account;
   const refreshIfVisible = (): void => inBackground(document.hidden ? undefined : refreshDetails());
   let hadTotp: boolean | undefined;
+  const isGuest = computed(() => watchFact(facts.profile(account.me))?.isGuest);
+  const isUnconfined = signal(false);
   const stops = [
     facts.details.follow({ seconds: checkSeconds }),
     facts.server.follow({ seconds: checkSeconds }),
@@ -36,6 +38,12 @@ export function followDetails(account: Account): () => void {
       const missing = [facts.privacy, facts.devices].filter(({ value }) => !value);
       for (const fact of [facts.details, facts.server, ...missing]) inBackground(fact.refresh());
     }),
+    // The guests of a confined application cannot call. The server disconnects them when the mode changes.
+    effect(() => {
+      if (!isGuest.value || !isOnline.value) return;
+      const me = account.api.call<{ is_confined?: boolean }>('GET', '/v1/me');
+      inBackground(me.then(({ is_confined }) => (isUnconfined.value = !is_confined)));
+    }),
     effect(() => {
       const server = watchFact(facts.server);
       storedSettings.value = server && {
@@ -44,7 +52,7 @@ export function followDetails(account: Account): () => void {
         directory: server.directory,
         push: server.push,
         link_previews: server.linkPreviews,
-        calls: server.calls ?? false,
+        calls: server.calls === true && (!isGuest.value || isUnconfined.value),
         ...(server.ssoName !== undefined && { sso_name: server.ssoName }),
       };
     }),
