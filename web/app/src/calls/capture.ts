@@ -2,6 +2,7 @@
 import { computed, signal } from '@preact/signals';
 
 import { inBackground } from '../in_background.js';
+import { cameraIdsOf, nextCamera } from '../media/devices.js';
 import type { Problems } from './problems.js';
 import type { Problem } from './screen_texts.js';
 
@@ -99,18 +100,9 @@ export class Capture {
   get canFlip(): boolean {
     return this.isCameraOn.value && !this.screen.value && this.#cameraIds.length > 1;
   }
-  // A phone lists each of its lenses, so it changes the direction. Other devices use their next camera.
   async flip(): Promise<void> {
-    const settings = this.camera.peek()?.getSettings();
-    if (!settings) return;
-    const ids = this.#cameraIds;
-    const opposite = { user: 'environment', environment: 'user' }[settings.facingMode ?? ''];
-    const next = ids[(ids.indexOf(settings.deviceId ?? '') + 1) % ids.length] ?? '';
-    const isPhone = matchMedia('(pointer: coarse)').matches;
-    await this.open(
-      'camera',
-      opposite && isPhone ? { facingMode: { exact: opposite } } : { deviceId: { exact: next } },
-    );
+    const current = this.camera.peek();
+    if (current) await this.open('camera', nextCamera(current, this.#cameraIds));
   }
   async shareScreen(): Promise<void> {
     const request = ++this.#requests.screen;
@@ -133,7 +125,7 @@ export class Capture {
   }
 
   get #cameraIds(): string[] {
-    return this.devices.value.filter(({ kind }) => kind === 'videoinput').map(({ deviceId }) => deviceId);
+    return cameraIdsOf(this.devices.value);
   }
   #listDevices(): void {
     inBackground(navigator.mediaDevices.enumerateDevices().then((all) => (this.devices.value = all)));

@@ -1,8 +1,8 @@
 // The buttons of a call, which the call screen and the bar share. A white button always means that its device is on.
 import type { ComponentChildren, JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
 
 import { Icon, type IconName } from '../views/icon.js';
+import { useSettled } from '../views/settled.js';
 import { screenTexts } from './screen_texts.js';
 import type { CallSession } from './session.js';
 
@@ -13,19 +13,9 @@ interface Props {
   children?: ComponentChildren; // further buttons for a call in progress
 }
 
-// False for a moment after the buttons have changed, so that a tap that was meant for something else does nothing.
-function useSettled(layout: string): boolean {
-  const [settled, setSettled] = useState<string>();
-  useEffect(() => {
-    const timer = setTimeout(() => setSettled(layout), settlingMs);
-    return () => clearTimeout(timer);
-  }, [layout]);
-  return settled === layout;
-}
-
 export function Controls({ session, children }: Props): JSX.Element {
   const Buttons = session.isOver ? Ended : session.isRinging ? Ringing : InProgress;
-  const isSettled = useSettled([session.isRinging, session.isOver, session.peer.value !== undefined].join());
+  const isSettled = useSettled(settlingMs, [session.isRinging, session.isOver, session.peer.value !== undefined]);
   return (
     <div class={`call-controls ${isSettled ? '' : 'is-new'}`}>
       <Buttons session={session}>{children}</Buttons>

@@ -7,6 +7,7 @@ import { signal } from '@preact/signals';
 
 import { releaseAudio, requestAudio, type AudioHolder } from '../audio_focus.js';
 import { texts } from '../i18n.js';
+import { stopTracks } from '../media/devices.js';
 import { voiceNoteName } from '../media/kinds.js';
 import { tell } from '../results/report.js';
 import { draftOf, drafts, updateDraft } from './draft.js';
@@ -51,7 +52,7 @@ export class Recording {
     this.state.value = 'opening';
     try {
       const microphone = await navigator.mediaDevices.getUserMedia({ audio: true });
-      if (this.#holder !== holder) return closeStream(microphone);
+      if (this.#holder !== holder) return stopTracks(microphone);
       this.#microphone = microphone;
       // The system mutes the track when it gives the microphone to a phone call.
       for (const track of microphone.getTracks())
@@ -67,7 +68,7 @@ export class Recording {
   pause(): void {
     if (this.#encoder) this.#encoder.pause();
     else this.#forget();
-    if (this.#microphone) closeStream(this.#microphone);
+    stopTracks(this.#microphone);
     if (this.#holder) releaseAudio(this.#holder);
     this.#holder = this.#microphone = undefined;
     this.state.value = 'paused';
@@ -114,10 +115,6 @@ export class Recording {
   #forget(): void {
     recordings.value = recordings.peek().filter((one) => one !== this);
   }
-}
-
-function closeStream(stream: MediaStream): void {
-  for (const track of stream.getTracks()) track.stop();
 }
 
 // Returns the running or paused recording. Unlocking the page creates new conversation objects, so this compares IDs.

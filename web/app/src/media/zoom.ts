@@ -2,6 +2,7 @@
 // Points are in CSS pixels from the centre of the stage.
 import { signal } from '@preact/signals';
 
+import { clamp } from '../clamp.js';
 import type { Direction } from './history.js';
 
 const usualScaleMax = 8;
@@ -20,7 +21,6 @@ interface Point {
 
 const centre: Point = { x: 0, y: 0 };
 const distance = (a: Point, b: Point): number => Math.hypot(a.x - b.x, a.y - b.y);
-const clamp = (value: number, min: number, max: number): number => Math.min(max, Math.max(min, value));
 
 export class Zoom {
   readonly view = signal({ scale: 1, ...centre });

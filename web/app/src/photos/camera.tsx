@@ -6,7 +6,6 @@ import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { releaseAudio, requestAudio, type AudioHolder } from '../audio_focus.js';
 import { attachmentTexts } from '../composer/attachment_texts.js';
 import { attachFiles, draftOf, whyNoRoom } from '../composer/draft.js';
-import { isTouched } from '../composer/field.js';
 import { toJpeg } from '../media/canvas.js';
 import { MediaButton } from '../media/controls.js';
 import { sheet } from '../place.js';
@@ -103,7 +102,7 @@ export function Camera({ conversation }: { conversation: Conversation }): JSX.El
           onClick={takePhoto}
         />
         {camera.deviceIds.value.length > 1 && (
-          <MediaButton icon="flip" label={t.flip} onClick={() => void camera.flip(isTouched.matches)} />
+          <MediaButton icon="flip" label={t.flip} onClick={() => void camera.flip()} />
         )}
       </div>
     </Dialog>

@@ -1,6 +1,8 @@
 // Owns the stream of the photo camera. At most one stream is live, and none after stop().
 import { signal } from '@preact/signals';
 
+import { cameraIdsOf, nextCamera, stopTracks } from '../media/devices.js';
+
 export type CameraProblem = 'denied' | 'missing' | 'unavailable';
 
 interface State {
@@ -13,8 +15,6 @@ interface State {
 const resolution = { width: { ideal: 2_560 }, height: { ideal: 1_920 } };
 const problems: Record<string, CameraProblem> = { NotAllowedError: 'denied', NotFoundError: 'missing' };
 const rearCamera: MediaTrackConstraints = { facingMode: 'environment' };
-
-const stopTracks = (stream?: MediaStream): void => stream?.getTracks().forEach((track) => track.stop());
 
 export class CameraStream {
   readonly state = signal<State>({});
@@ -32,8 +32,7 @@ export class CameraStream {
       const [track] = stream.getVideoTracks();
       track?.addEventListener('ended', () => this.#fail('unavailable'));
       this.state.value = { stream, isMirrored: track?.getSettings().facingMode !== 'environment' };
-      const devices = await navigator.mediaDevices.enumerateDevices();
-      this.deviceIds.value = devices.filter(({ kind }) => kind === 'videoinput').map(({ deviceId }) => deviceId);
+      this.deviceIds.value = cameraIdsOf(await navigator.mediaDevices.enumerateDevices());
     } catch (error) {
       if (generation === this.#generation) this.#fail(problems[(error as Error).name] ?? 'unavailable');
     }
@@ -45,14 +44,8 @@ export class CameraStream {
     this.state.value = {};
   }
 
-  // A phone lists each lens as a device, so it switches by side. A computer goes to its next camera.
-  flip(isPhone: boolean): Promise<void> {
-    const { facingMode, deviceId } = this.state.peek().stream?.getVideoTracks()[0]?.getSettings() ?? {};
-    const ids = this.deviceIds.peek();
-    this.#wanted =
-      isPhone && facingMode
-        ? { facingMode: facingMode === 'user' ? 'environment' : 'user' }
-        : { deviceId: { exact: ids[(ids.indexOf(deviceId ?? '') + 1) % ids.length] } };
+  flip(): Promise<void> {
+    this.#wanted = nextCamera(this.state.peek().stream?.getVideoTracks()[0], this.deviceIds.peek());
     return this.start();
   }
 

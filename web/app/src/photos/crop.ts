@@ -1,4 +1,6 @@
 // The geometry of cropping and rotating a photo.
+import { clamp } from '../clamp.js';
+
 export type Edge = 'left' | 'top' | 'right' | 'bottom';
 
 // The photo is rotated first. Each edge is a fraction of the rotated photo, measured from its left or top.
@@ -10,8 +12,6 @@ export const edges: Edge[] = ['left', 'top', 'right', 'bottom'];
 export const uncropped: Crop = { turns: 0, left: 0, top: 0, right: 1, bottom: 1 };
 
 const spanMin = 0.02;
-
-const clamp = (value: number, min: number, max: number): number => Math.min(max, Math.max(min, value));
 
 export function isUncropped(crop: Crop): boolean {
   return crop.turns === 0 && edges.every((edge) => Math.abs(crop[edge] - uncropped[edge]) < 1e-9);

@@ -22,6 +22,7 @@ import { useWaveform } from '../media/waveform.js';
 import { attempt } from '../results/report.js';
 import { duration } from '../times.js';
 import { Icon, IconButton } from './icon.js';
+import { useSettled } from './settled.js';
 
 const settlingMs = 700;
 const meterBars = 60;
@@ -53,7 +54,9 @@ function Controls({ conversation }: { conversation: Conversation }): JSX.Element
   const isPaused = !recording || recording.state.value === 'paused';
   const isCovered = !screenFor(conversation).showsChat;
   usePauseOutOfSight(recording, isCovered);
-  const isSettled = useSettled(isCovered);
+  // The second tap of a double tap on Hang up, on a dialog or on Record can land here, and must neither send the draft
+  // nor open the microphone.
+  const isSettled = useSettled(settlingMs, [isCovered, audioUse.value === 'call']) && !isCovered;
   const toggle = useRef<HTMLButtonElement>(null);
   useLayoutEffect(() => {
     if (!isPaused) toggle.current?.focus();
@@ -113,18 +116,6 @@ function usePauseOutOfSight(recording: Recording | undefined, isCovered: boolean
     return () => document.removeEventListener('visibilitychange', check);
   }, [recording, isCovered]);
   useLayoutEffect(() => () => recording?.pause(), [recording]);
-}
-
-// Returns false for a moment after the recorder has appeared or a call has ended. The second tap of a double tap on
-// Hang up, on a dialog or on Record can land here, and must neither send the draft nor open the microphone.
-function useSettled(isCovered: boolean): boolean {
-  const [isSettled, setSettled] = useState(false);
-  useLayoutEffect(() => {
-    setSettled(false);
-    const timer = isCovered ? undefined : setTimeout(() => setSettled(true), settlingMs);
-    return () => clearTimeout(timer);
-  }, [isCovered, audioUse.value === 'call']);
-  return isSettled;
 }
 
 function Meter({ recording }: { recording: Recording }): JSX.Element {
