@@ -55,6 +55,7 @@ export default tseslint.config(
         'Buffer',
         'Option',
         'URL',
+        'AbortSignal',
         'alert',
         'clearInterval',
         'console',

@@ -1,9 +1,10 @@
 // Runs web/sdk/examples/streaming_bot.js unchanged, with the default limits.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { text as readText } from 'node:stream/consumers';
 import { test } from 'node:test';
 
-import { end, start } from '../harness/node/processes.mjs';
+import { end, start, startPiped } from '../harness/node/processes.mjs';
 import { until } from '../harness/node/until.mjs';
 import { Operator } from './harness/client.ts';
 import { Server } from './harness/server.ts';
@@ -39,6 +40,20 @@ test('the_example_streams_its_answer_and_sends_it_once_even_if_it_is_killed', as
   assert.equal((await finished).message?.text, answer);
   assert([...partials].every((text) => answer.startsWith(text)));
   assert.deepEqual(await ana.texts(bot.handle), [question, answer]);
+});
+
+test('the_example_reports_no_failure_if_it_answered_differently_before_a_crash', async (t) => {
+  const [ana, bot] = [await register(server), await newBot(new Operator(server))];
+  await ana.send(bot.handle, 'first');
+  const id = await until('the event is queued', async () => (await bot.call('poll_events', {})).items[0]?.id);
+  await bot.call('send_message', { to: ana.handle, text: 'An earlier answer' }, id);
+  await ana.send(bot.handle, 'second');
+  const child = startPiped('env', [`SERVER=${server.url}`, `TOKEN=${bot.token}`, process.execPath, example]);
+  t.after(() => end(child, 'SIGKILL'));
+  const errors = readText(child.stderr);
+  assert.match(await until('the bot answers', async () => (await ana.texts(bot.handle))[3]), /"second"/);
+  await end(child, 'SIGKILL');
+  assert.doesNotMatch(await errors, /not answered/);
 });
 
 test('the_example_answers_a_question_that_it_shortens_at_an_emoji', async (t) => {

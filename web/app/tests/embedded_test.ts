@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 
+import type { Group } from '@chasqui/client';
 import type { Page } from 'playwright-core';
 
 import { freePort } from '../../../tests/harness/node/free_port.mjs';
-import { end, start } from '../../../tests/harness/node/processes.mjs';
+import { end, run, start } from '../../../tests/harness/node/processes.mjs';
 import { Server } from '../../sdk/tests/server.js';
 import { openBrowser, until } from './people.js';
 
@@ -20,7 +21,8 @@ const { token } = await until(() =>
     .catch(() => undefined),
 );
 const env = { CHASQUI_SERVER: server.url, CHASQUI_TOKEN: token, SUPPORT_AGENT: 'agent', PORT: port };
-const backend = start('support_backend', process.execPath, ['../sdk/examples/support_backend.js'], env);
+const example = '../sdk/examples/support_backend.js';
+const backend = start('support_backend', process.execPath, [example], env);
 await until(() => fetch(shopUrl).catch(() => undefined));
 const browser = await openBrowser();
 const context = await browser.newContext();
@@ -41,6 +43,18 @@ async function chat(page: Page, question: string): Promise<void> {
   await shows(page, `agent: About ${question}`);
 }
 
+test('the_backend_explains_that_it_needs_one_url', async () => {
+  const settings = Object.entries({ ...env, CHASQUI_SERVER: `${server.url},${server.url}` });
+  await assert.rejects(run('env', [...settings.map((pair) => pair.join('=')), process.execPath, example]), /one URL/);
+});
+
+test('a_visit_without_a_message_creates_no_account', async () => {
+  const page = await browser.newPage();
+  await Promise.all([page.waitForResponse(/chat-login/), page.goto(shopUrl)]);
+  assert.deepEqual((await server.admin<{ items: object[] }>('GET', '/v1/admin/users?q=guest__')).items, []);
+  await page.close();
+});
+
 test('a_customer_chats_with_support_in_two_tabs_and_after_a_reload', async () => {
   const [first, second] = [await context.newPage(), await context.newPage()];
   await first.goto(shopUrl);
@@ -54,6 +68,27 @@ test('a_customer_chats_with_support_in_two_tabs_and_after_a_reload', async () =>
   await chat(first, 'my refund');
   assert.equal(agent.conversations.length, 1);
   await first.close();
+});
+
+test('a_reply_is_delivered_to_a_hidden_page_and_read_on_a_visible_one', async () => {
+  const page = await context.newPage();
+  const setHidden = (value: boolean): Promise<void> =>
+    page.evaluate((value) => {
+      Object.defineProperty(document, 'hidden', { value, configurable: true });
+      document.dispatchEvent(new Event('visibilitychange'));
+    }, value);
+  await page.goto(shopUrl);
+  await setHidden(true);
+  const group = agent.conversations[0] as Group;
+  assert.equal((await group.info()).members.find(({ role }) => role === 'owner')?.person.handle, 'agent');
+  const reply = group.send('It ships today');
+  await shows(page, 'agent: It ships today');
+  const later = group.send('Anything else?');
+  await until(() => later.state === 'delivered');
+  assert.equal(reply.state, 'delivered');
+  await setHidden(false);
+  await until(() => later.state === 'read');
+  await page.close();
 });
 
 test('a_message_stays_visible_while_the_server_is_down', async () => {
@@ -81,13 +116,21 @@ test('the_page_shows_why_the_chat_has_ended', async () => {
   await page.close();
 });
 
-test('the_page_gets_a_new_login_when_its_login_expires', async () => {
+test('a_renewal_survives_failures_and_does_not_interrupt_typing', async () => {
   await agent.close();
   await server.configure({ 'accounts.max_login_age_s': 3 });
   const page = await context.newPage();
-  const login = () => page.waitForResponse(`${shopUrl}/chat-login`);
-  await Promise.all([login(), page.goto(shopUrl)]);
-  await login();
-  await until(() => page.getByLabel('Message').isEnabled());
+  await page.goto(shopUrl);
   await shows(page, 'agent: About my refund');
+  await page.getByLabel('Message').pressSequentially('still ');
+  await page.route(/chat-login/, (route) => route.fulfill({ status: 502 }));
+  await page.route(/chat-login/, (route) => route.abort(), { times: 1 });
+  await page.getByRole('alert').getByText('Trying again: the login failed with status 502').waitFor();
+  await page.keyboard.type('here\nand ');
+  await shows(page, 'Waiting: still here');
+  await page.unrouteAll();
+  await shows(page, 'You: still here');
+  await page.keyboard.type('typing');
+  assert.equal(await page.getByLabel('Message').inputValue(), 'and typing');
+  assert.equal(await page.getByRole('alert').textContent(), '');
 });

@@ -63,7 +63,8 @@ async function answer({ id, data: { conversation, text: question } }) {
   // With this key, an event that comes again after a crash gets no second answer.
   const message = { to: conversation, text, mentions_everyone: false }; // The answer may quote "@everyone".
   const { status, body } = await request('POST', '/messages', message, { 'Idempotency-Key': id });
-  if (status !== 201) console.error(`not answered: ${body.detail}`);
+  const isAnswered = status === 201 || body.reason === 'IDEMPOTENCY_KEY_REUSED'; // The first answer had another text.
+  if (!isAnswered) console.error(`not answered: ${body.detail}`);
   if (status !== 201 || body.is_replay) await attempt('DELETE', stream);
 }
 

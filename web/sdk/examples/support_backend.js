@@ -8,6 +8,10 @@ import { createRequire } from 'node:module';
 import { buildSync } from 'esbuild';
 
 const { CHASQUI_SERVER: server, CHASQUI_TOKEN: token, SUPPORT_AGENT: agent, PORT: port = 3000 } = process.env;
+if (!/^https?:\/\/[^,\s]+$/.test(server) || !token || !agent) {
+  console.error('Set CHASQUI_SERVER to one URL (of a node or a load balancer), CHASQUI_TOKEN and SUPPORT_AGENT.');
+  process.exit(2);
+}
 const { resolve } = createRequire(import.meta.url);
 const script = buildSync({ entryPoints: [resolve('./support_page.js')], bundle: true, format: 'esm', write: false });
 const html = `<!doctype html><html lang="en"><meta charset="utf-8"><title>Support</title>
@@ -27,16 +31,28 @@ async function call(method, path, body, headers = {}) {
   return response.json();
 }
 
-async function logIn(request, response) {
-  const cookie = /\bshop_session=([\w-]+)/.exec(request.headers.cookie ?? '')?.[1];
-  const session = customers.has(cookie) ? cookie : randomUUID();
-  const customer = customers.get(session) ?? { id: randomUUID() };
+// The keys make it safe to repeat this after a failure.
+async function createChat(id, guest) {
+  const group = { title: `Support ${id.slice(0, 4)}`, members: [guest, agent] };
+  const { conversation, invited } = await call('POST', '/v1/groups', group, { 'Idempotency-Key': id });
+  // Ticks wait for every member, and this bot reads nothing. When it leaves, the agent becomes the owner.
+  const membership = `/v1/groups/${conversation}/members/${bot.handle}`;
+  if (invited?.length) console.warn(`${agent} was only invited: let the bot add this user to groups`);
+  else await call('DELETE', membership, undefined, { 'Idempotency-Key': `${id}-leave` });
+  return conversation;
+}
+
+async function logIn(request, response, mayStart) {
+  let session = /\bshop_session=([\w-]+)/.exec(request.headers.cookie ?? '')?.[1];
+  if (!customers.has(session)) {
+    if (!mayStart) return response.writeHead(204).end();
+    session = randomUUID();
+    customers.set(session, { id: randomUUID() });
+    response.setHeader('Set-Cookie', `shop_session=${session}; HttpOnly; SameSite=Strict`);
+  }
+  const customer = customers.get(session);
   const login = await call('POST', '/v1/embedded/logins', { external_id: customer.id, name: 'Customer' });
-  const group = { title: `Support ${customer.id.slice(0, 4)}`, members: [login.handle, agent] };
-  const once = { 'Idempotency-Key': customer.id };
-  customer.conversation ??= (await call('POST', '/v1/groups', group, once)).conversation;
-  customers.set(session, customer);
-  response.setHeader('Set-Cookie', `shop_session=${session}; HttpOnly; SameSite=Strict`);
+  customer.conversation ??= await createChat(customer.id, login.handle);
   response.end(JSON.stringify({ server, user: login.user, token: login.token, conversation: customer.conversation }));
 }
 
@@ -45,8 +61,9 @@ if (!bot.is_confined) console.warn(`Visitors can reach every user: run "chasqui 
 
 createServer(async (request, response) => {
   try {
-    if (request.method === 'POST' && request.url === '/chat-login') return await logIn(request, response);
-    const [type, body] = files.get(request.url) ?? ['text/plain'];
+    const [path, query] = request.url.split('?');
+    if (request.method === 'POST' && path === '/chat-login') return await logIn(request, response, query === 'start');
+    const [type, body] = files.get(path) ?? ['text/plain'];
     response.writeHead(body ? 200 : 404, { 'Content-Type': type }).end(body);
   } catch (error) {
     console.error(error);
