@@ -207,7 +207,6 @@ void Device::hear(client::Happening&& happening) {
   } else if (const auto* refused = std::get_if<client::SendRefused>(&happening)) {
     uploads_->give_up(refused->conversation, refused->outbox_seq);
   } else if (const auto* asked = std::get_if<client::NamesAsked>(&happening)) {
-    open_namings_[{asked->conversation, asked->outbox_seq}] = asked->handles;
     answer_names(*asked);
   } else if (const auto* received = std::get_if<client::Received>(&happening)) {
     if (received->event.has_change()) note_change(received->conversation, received->event);

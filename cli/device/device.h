@@ -147,7 +147,6 @@ class Device {
   RewindListener rewind_listener_;
   ChatListener chat_listener_;
   std::map<ConversationId, Seq> last_accepted_;
-  std::map<std::pair<ConversationId, OutboxSeq>, std::vector<std::vector<std::string>>> open_namings_;
   bool synced_ = false;
   absl::Status end_;
   int last_id_ = 0;

@@ -333,9 +333,7 @@ void Device::name_next(const std::shared_ptr<Naming>& naming) {
       name_next(naming);
     });
   }
-  const auto open = open_namings_.find({asked.conversation, asked.outbox_seq});
-  if (open == open_namings_.end() || open->second != asked.handles) return;  // The text was edited meanwhile.
-  open_namings_.erase(open);
+  if (!client().is_current(asked)) return;
   const auto is_named = [&](const std::string& handle) {
     const auto user = known(handle);
     return user && std::ranges::count(naming->users, *user) > 0;

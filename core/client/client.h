@@ -275,10 +275,8 @@ class Client {
   // The person does not want to wait for its files any more: SendRefused follows. False: it does not wait for any.
   virtual bool give_up(Now now, const ConversationId& conversation, OutboxSeq outbox_seq, Outputs& out) = 0;
   // Edits or withdraws a message that has no final response yet. `change` is an EDIT with a text, or a DELETION.
-  // - If no byte of the message has left, it is changed here, and `outbox_seq` is returned. A withdrawal is confirmed
-  // by
-  //   SendRefused with Cancelled. An edit is durable once its records are synced. If it causes a NamesAsked, an earlier
-  //   one for this message must stay unanswered.
+  // - If no byte of the message has left, it is changed here, and `outbox_seq` is returned. SendRefused with Cancelled
+  //   confirms a withdrawal. An edit is durable once its records are synced.
   // - Otherwise `change` is queued under the returned number, and is sent once the message is accepted. If the message
   //   is refused, so is an edit, and a deletion ends with Cancelled.
   // Returns NotFound if the message has its response.
@@ -287,6 +285,12 @@ class Client {
     return absl::UnimplementedError("this subclass of Client does not override amend()");
   }
   [[nodiscard]] virtual std::vector<UnsentMessage> unsent_messages() const { return {}; }  // in the order of sending
+  // Returns an empty payload if the message is not in the outbox.
+  [[nodiscard]] virtual Payload unsent_payload(const ConversationId& /*conversation*/, OutboxSeq /*ticket*/) const {
+    return {};
+  }
+  // Returns false if amend() has changed the names in the message since this request, which must then stay unanswered.
+  [[nodiscard]] bool is_current(const NamesAsked& request) const;
   // All that messages wait for, in the order of each conversation.
   [[nodiscard]] virtual std::vector<FileWanted> files_to_bring() const = 0;
   // The answer to NamesAsked; what does not wait for one (any more) stays as it is. At most bounds::mentions_max users.

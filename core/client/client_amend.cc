@@ -4,6 +4,7 @@
 #include "core/client/client_impl.h"
 #include "core/client/mentions.h"
 #include "core/client/utf8.h"
+#include "core/wire/message_kinds.h"
 
 namespace chasqui::client {
 namespace {
@@ -12,9 +13,7 @@ absl::Status check_amendment(const Payload& target, const Payload& change) {
   const bool is_edit = change.about().kind() == About::EDIT;
   if (is_edit ? !is_text(change.text()) : change.about().kind() != About::DELETION)
     return absl::InvalidArgumentError("pass a deletion, or an edit with UTF-8 text");
-  const About::Kind kind = target.about().kind();
-  if ((kind != About::NOTHING && kind != About::REPLY) || target.has_change() || target.has_call() ||
-      target.has_timer())
+  if (!wire::is_composed_message(target))
     return absl::FailedPreconditionError("only a message can be edited or withdrawn");
   if (is_edit && !target.has_files() && (!target.has_text() || change.text().empty()))
     return absl::FailedPreconditionError("only a text or a caption can be edited, and a text cannot be empty");
@@ -34,15 +33,19 @@ void apply_local_edit(const Payload& edit, Payload& target) {
 
 }  // namespace
 
-Payload ClientImpl::queued_payload(const ConversationId& conversation, OutboxSeq ticket) const {
+Payload ClientImpl::unsent_payload(const ConversationId& conversation, OutboxSeq ticket) const {
   Payload payload;
   (void)payload.ParseFromString(outbox_.payload(conversation, ticket));
   return payload;
 }
 
+bool Client::is_current(const NamesAsked& request) const {
+  return named_in(unsent_payload(request.conversation, request.outbox_seq)) == request.handles;
+}
+
 absl::StatusOr<OutboxSeq> ClientImpl::amend(Now now, const ConversationId& conversation, OutboxSeq outbox_seq,
                                             const Payload& change, Outputs& out) {
-  Payload target = queued_payload(conversation, outbox_seq);
+  Payload target = unsent_payload(conversation, outbox_seq);
   if (target.ByteSizeLong() == 0) return absl::NotFoundError("this message is no longer in the outbox");
   if (absl::Status status = check_amendment(target, change); !status.ok()) return status;
   const bool is_edit = change.about().kind() == About::EDIT;
@@ -53,7 +56,7 @@ absl::StatusOr<OutboxSeq> ClientImpl::amend(Now now, const ConversationId& conve
     return outbox_seq;
   }
   const OutboxSeq earlier = outbox_.last_amendment(conversation, outbox_seq);
-  if (queued_payload(conversation, earlier).about().kind() == About::DELETION)
+  if (unsent_payload(conversation, earlier).about().kind() == About::DELETION)
     return absl::FailedPreconditionError("this message is already being deleted");
   if (is_local && !earlier) {
     apply_local_edit(change, target);
@@ -77,7 +80,7 @@ void ClientImpl::withdraw(const ConversationId& conversation, OutboxSeq ticket, 
 void ClientImpl::withdraw_orphans() {
   for (const auto& [conversation, ticket] : outbox_.take_orphans()) {
     if (!outbox_.is_local(conversation, ticket)) continue;  // An earlier run has withdrawn it.
-    const bool is_edit = queued_payload(conversation, ticket).about().kind() == About::EDIT;
+    const bool is_edit = unsent_payload(conversation, ticket).about().kind() == About::EDIT;
     withdraw(conversation, ticket,
              {is_edit ? absl::StatusCode::kFailedPrecondition : absl::StatusCode::kCancelled,
               "the original message was not sent"});

@@ -109,6 +109,34 @@ TEST_F(UnsentTest, a_crash_during_a_withdrawal_leaves_no_gap_in_the_numbers) {
   EXPECT_THAT(log(), ElementsAre("one", "three", "four"));
 }
 
+TEST_F(UnsentTest, a_message_that_an_older_version_may_have_sent_is_not_withdrawn_locally) {
+  send("secret");
+  ana.sync_journal();
+  JournalRecord old_connection;
+  old_connection.mutable_generation()->set_below(5'000);
+  ana.journal.push_back(old_connection.SerializeAsString());
+  restart_offline();
+  send("later");
+  restart_offline(true);
+  EXPECT_EQ(*amend(2), OutboxSeq(2));
+  EXPECT_EQ(*amend(1), OutboxSeq(3));
+  connect();
+  EXPECT_THAT(log(), ElementsAre("secret", ">1"));
+}
+
+TEST_F(UnsentTest, an_edit_or_a_withdrawal_outdates_a_request_for_names) {
+  ana.config.asks_names = true;
+  restart_offline();
+  send("hi @beto");
+  ASSERT_TRUE(amend(1, "hi @carla").ok());
+  const auto requests = ana.heard<NamesAsked>();
+  ASSERT_THAT(requests, SizeIs(2));
+  EXPECT_FALSE(ana.client->is_current(requests[0]));
+  EXPECT_TRUE(ana.client->is_current(requests[1]));
+  ASSERT_TRUE(amend(1).ok());
+  EXPECT_FALSE(ana.client->is_current(requests[1]));
+}
+
 TEST_F(UnsentTest, a_message_that_has_left_is_resolved_and_then_edited_and_deleted) {
   connect();
   send("helo");
@@ -126,22 +154,22 @@ TEST_F(UnsentTest, a_message_that_has_left_is_resolved_and_then_edited_and_delet
 
 TEST_F(UnsentTest, a_held_message_is_released_in_the_journal_before_it_leaves) {
   connect();
-  ASSERT_TRUE(ana.send_files(chat, "flim", {"film"}).ok());
+  ASSERT_TRUE(ana.send_files(chat, "flim", {"video"}).ok());
   ana.settle();
-  EXPECT_EQ(*amend(1, "film"), OutboxSeq(1));
+  EXPECT_EQ(*amend(1, "video"), OutboxSeq(1));
   ana.bring();
   for (int i = 0; i < 2; ++i) ana.sync_journal();
   ana.carry_up(9);
-  ASSERT_THAT(log(), ElementsAre("[file]film"));
+  ASSERT_THAT(log(), ElementsAre("[file]video"));
   restart_offline();
-  EXPECT_EQ(*amend(1, "the film"), OutboxSeq(2));
+  EXPECT_EQ(*amend(1, "the video"), OutboxSeq(2));
   connect();
-  EXPECT_THAT(log(), ElementsAre("[file]film", "[file]the film>1"));
+  EXPECT_THAT(log(), ElementsAre("[file]video", "[file]the video>1"));
 }
 
 TEST_F(UnsentTest, the_amendments_of_a_refused_message_never_leave) {
   connect();
-  ASSERT_TRUE(ana.send_files(chat, "film", {"film"}).ok());
+  ASSERT_TRUE(ana.send_files(chat, "video", {"video"}).ok());
   ana.settle();
   ana.bring();
   for (int i = 0; i < 2; ++i) ana.sync_journal();
@@ -170,7 +198,7 @@ TEST_F(UnsentTest, an_invalid_change_keeps_the_message) {
 
 TEST_F(UnsentTest, call_events_overtake_an_upload_and_the_texts_behind_it) {
   connect();
-  ASSERT_TRUE(ana.send_files(chat, "film", {"film"}).ok());
+  ASSERT_TRUE(ana.send_files(chat, "video", {"video"}).ok());
   send("seen it?");
   dial(1);
   ana.settle();
@@ -183,7 +211,7 @@ TEST_F(UnsentTest, call_events_overtake_an_upload_and_the_texts_behind_it) {
   }
   ana.bring();
   ana.settle();
-  EXPECT_THAT(log(), ElementsAre("call 1", "call 2", "call 3", "call 4", "call 5", "[file]film", "seen it?"));
+  EXPECT_THAT(log(), ElementsAre("call 1", "call 2", "call 3", "call 4", "call 5", "[file]video", "seen it?"));
 }
 
 TEST_F(UnsentTest, a_call_event_overtakes_a_backlog_but_not_what_has_left) {

@@ -378,7 +378,7 @@ void ClientImpl::on_send_error(MonoTime now, const Request& request, const Error
   const bool needs_wording =
       error.details().reason() == ErrorDetails::SEND_REJECTED || is_for_programs(error.message());
   if (!is_retryable(error.code()) && needs_wording) {  // asked before it is gone
-    const Payload payload = queued_payload(request.conversation, request.ticket);
+    const Payload payload = unsent_payload(request.conversation, request.ticket);
     const std::string words =
         payload.has_about() ? refusal_words(error.code(), payload.about()) : "the server does not accept this message";
     status = {status.code(), words};

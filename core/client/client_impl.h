@@ -70,6 +70,7 @@ class ClientImpl final : public Client {
   absl::StatusOr<OutboxSeq> amend(Now now, const ConversationId& conversation, OutboxSeq outbox_seq,
                                   const Payload& change, Outputs& out) override;
   [[nodiscard]] std::vector<UnsentMessage> unsent_messages() const override { return outbox_.all(); }
+  [[nodiscard]] Payload unsent_payload(const ConversationId& conversation, OutboxSeq ticket) const override;
   [[nodiscard]] std::vector<FileWanted> files_to_bring() const override;
   void name(Now now, const ConversationId& conversation, OutboxSeq outbox_seq, const std::vector<UserId>& users,
             Outputs& out, bool everyone_is_member) override;
@@ -168,7 +169,6 @@ class ClientImpl final : public Client {
   void end(MonoTime now, GoAway::Reason reason, std::string message, Outputs& out);
 
   // client_amend.cc
-  [[nodiscard]] Payload queued_payload(const ConversationId& conversation, OutboxSeq ticket) const;
   void withdraw(const ConversationId& conversation, OutboxSeq ticket, absl::Status why);
   void withdraw_orphans();
 

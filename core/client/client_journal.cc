@@ -74,6 +74,7 @@ absl::Status ClientImpl::replay(const JournalRecord& record) {
   if (record.has_device()) identity_.replay(record.device());
   if (record.has_renewal()) identity_.replay(record.renewal());
   if (record.has_generation()) link_.replay(record.generation());
+  if (record.has_generation() && !record.generation().tracks_held()) outbox_.assume_held_have_left();
   if (record.has_synced()) {
     sync_.replay(record.synced());
     if (record.synced().resets()) forget_server_state();

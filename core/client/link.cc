@@ -13,6 +13,13 @@ constexpr Duration stood_well = seconds(60);
 constexpr std::uint64_t generation_block = 1'000;  // journaled ahead
 constexpr std::uint64_t generation_max = std::uint64_t{1} << 62;
 
+JournalRecord generation_record(std::uint64_t below) {
+  JournalRecord record;
+  record.mutable_generation()->set_below(below);
+  record.mutable_generation()->set_tracks_held(true);
+  return record;
+}
+
 }  // namespace
 
 void Link::start(MonoTime now) {
@@ -90,9 +97,7 @@ std::uint64_t Link::next_generation(WallTime wall) {
   generation_ = next;
   if (generation_ >= generation_below_) {
     generation_below_ = generation_ + generation_block;
-    JournalRecord record;
-    record.mutable_generation()->set_below(generation_below_);
-    journal_.write(record);
+    journal_.write(generation_record(generation_below_));
   }
   return generation_;
 }
@@ -104,7 +109,7 @@ void Link::replay(const JournalGeneration& record) {
 }
 
 void Link::compact(std::vector<JournalRecord>& out) const {
-  if (generation_below_ > 1) out.emplace_back().mutable_generation()->set_below(generation_below_);
+  if (generation_below_ > 1) out.push_back(generation_record(generation_below_));
 }
 
 }  // namespace chasqui::client

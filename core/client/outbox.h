@@ -168,6 +168,7 @@ class Outbox {
   void replay(const ConversationId& conversation, const JournalAnswered& record);
   void replay(const ConversationId& conversation, const JournalRenumbered& record);
   void replay(const ConversationId& conversation, const JournalOutbox& record);
+  void assume_held_have_left();  // An older version has connected with this journal.
   void compact(std::vector<JournalRecord>& out) const;
   // The journal tells of unfinished messages, and there are none any more: an older program could read a shorter one.
   // It is also outdated while it holds a text that was replaced or withdrawn.

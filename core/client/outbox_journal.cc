@@ -135,6 +135,15 @@ void Outbox::replay(const ConversationId& conversation, const JournalOutbox& rec
   lane.last_stored = std::max(lane.last_stored, OutboxSeq(record.last_stored()));
 }
 
+void Outbox::assume_held_have_left() {
+  for (auto& [conversation, lane] : lanes_) {
+    for (Entry& entry : lane.entries) {
+      entry.is_held = entry.is_unfinished || entry.amends;
+      entry.may_have_left = !entry.is_held && !entry.is_unnamed;
+    }
+  }
+}
+
 void Outbox::compact(std::vector<JournalRecord>& out) const {
   for (const auto& [conversation, lane] : lanes_) {
     // A replay takes a ticket below an earlier one for a repetition.

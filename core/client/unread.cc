@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/points.h"
+#include "core/wire/message_kinds.h"
 
 namespace chasqui::client {
 
@@ -30,8 +31,8 @@ std::optional<UnreadMoved> Unread::on_event(const ConversationId& conversation, 
     lane.messages_at_last = std::max(lane.messages_at_last, event.messages());
   }
   // A reaction's count can include the user's own latest messages, which the index has yet to report as read.
-  const bool is_remark = event.about().kind() != About::NOTHING && event.about().kind() != About::REPLY;
-  if (!is_own && !is_remark) lane.counts.messages = std::max(lane.counts.messages, event.messages());
+  if (!is_own && wire::is_message(event.about()))
+    lane.counts.messages = std::max(lane.counts.messages, event.messages());
   return moved(conversation, before, lane.counts);
 }
 

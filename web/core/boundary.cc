@@ -71,6 +71,7 @@ class Run {
       case Call::kQuiet: return *answer_.mutable_quiet() = client_.quiet(), absl::OkStatus();
       case Call::kSettings: return *answer_.mutable_settings() = client_.settings(), absl::OkStatus();
       case Call::kLeftOver: return left_over();
+      case Call::kUnsentPayload: return in(call_.unsent_payload().conversation(), &Run::unsent_payload);
       case Call::WHAT_NOT_SET: break;
     }
     return malformed("a Call that says nothing");
@@ -113,13 +114,21 @@ class Run {
     answer_.set_is_done(client_.give_up(now_, id, OutboxSeq(call_.give_up().outbox_seq()), out_));
     return absl::OkStatus();
   }
+  absl::Status unsent_payload(const ConversationId& id) {
+    const OutboxSeq ticket(call_.unsent_payload().outbox_seq());
+    answer_.set_unsent_payload(client_.unsent_payload(id, ticket).SerializeAsString());
+    return absl::OkStatus();
+  }
   absl::Status name(const ConversationId& id) {
+    client::NamesAsked request{id, OutboxSeq(call_.name().message().outbox_seq()), {}};
+    for (const Handles& place : call_.name().places())
+      request.handles.emplace_back(place.handles().begin(), place.handles().end());
+    if (!request.handles.empty() && !client_.is_current(request)) return absl::OkStatus();
     std::vector<UserId> users;
     for (const std::uint64_t user : call_.name().users()) {
       if (users.size() < bounds::mentions_max) users.emplace_back(user);
     }
-    client_.name(now_, id, OutboxSeq(call_.name().message().outbox_seq()), users, out_,
-                 call_.name().everyone_is_member());
+    client_.name(now_, id, request.outbox_seq, users, out_, call_.name().everyone_is_member());
     return absl::OkStatus();
   }
   absl::Status hide(const ConversationId& id) {

@@ -342,8 +342,6 @@ export class Device implements Operations, Holder {
     if (!message) return;
     const conversation = toHex(message.conversation);
     const place = { conversation, outboxSeq: Number(message.outboxSeq) };
-    await Promise.resolve(); // The core asks before Outgoing has recorded the message.
-    const text = this.#outgoing.textOf(place);
     const members = isGroup(conversation)
       ? await this.#described(conversation).then(
           (group) => new Set(group.members.map(({ user }) => user)),
@@ -351,10 +349,9 @@ export class Device implements Operations, Holder {
         )
       : undefined;
     const users = await this.#names.named(places, members, mentionsMax);
-    if (this.#outgoing.textOf(place) !== text) return; // It was edited meanwhile.
-    this.#outgoing.addMentions(place, users);
     const everyoneIsMember = this.#names.isEveryoneAmong(places, users);
-    this.#transport.tell({ case: 'name', value: { message, users, everyoneIsMember } });
+    this.#transport.tell({ case: 'name', value: { message, places, users, everyoneIsMember } });
+    this.#outgoing.refresh(place);
   }
 
   // ------------------------------------------------------------------------------------------------------- operations

@@ -161,10 +161,9 @@ export class Outgoing {
     if (sent.amends) this.#amendments.add(sent);
   }
   #queuedPayload(place: Place): Uint8Array | undefined {
-    const { leftOver } = this.#owner.transport.call({ case: 'leftOver', value: {} });
-    return leftOver.find(
-      (one) => Number(one.outboxSeq) === place.outboxSeq && toHex(one.conversation) === place.conversation,
-    )?.payload;
+    const value = { conversation: idBytes(place.conversation), outboxSeq: BigInt(place.outboxSeq) };
+    const payload = this.#owner.transport.tell({ case: 'unsentPayload', value })?.unsentPayload;
+    return payload?.length ? payload : undefined;
   }
   #remember(key: string, place: Place): void {
     for (const oldest of this.#said.keys()) {
@@ -211,19 +210,10 @@ export class Outgoing {
       if (detachFromLost(payload, last)) sent.payload = toBinary(PayloadSchema, payload);
     }
   }
-  // Returns the text or the caption of a queued message.
-  textOf(place: Place): string | undefined {
+  // Copies what the core has added to a queued message: its mentions, or the seq of the message that it amends.
+  refresh(place: Place): void {
     const sent = this.#sending.get(keyOf(place));
-    const { content } = sent ? fromBinary(PayloadSchema, sent.payload) : {};
-    return content?.case === 'files' ? content.value.caption : content?.case === 'text' ? content.value : undefined;
-  }
-  // Mirrors the mentions that the core adds for the @handles in a queued message's text.
-  addMentions(place: Place, users: bigint[]): void {
-    const sent = this.#sending.get(keyOf(place));
-    if (!sent) return;
-    const payload = fromBinary(PayloadSchema, sent.payload);
-    payload.mentions = [...new Set([...payload.mentions, ...users])];
-    sent.payload = toBinary(PayloadSchema, payload);
+    if (sent) sent.payload = this.#queuedPayload(place) ?? sent.payload;
   }
   giveUp(place: Place): boolean {
     const message = { conversation: idBytes(place.conversation), outboxSeq: BigInt(place.outboxSeq) };
@@ -238,8 +228,7 @@ export class Outgoing {
   accepted(place: Place, seq: number, timeMs: number, recipientIsSuspended: boolean): Payload | undefined {
     const isAmendment = Boolean(this.#sending.get(keyOf(place))?.amends);
     for (const sent of this.#amendments) {
-      if (sent.amends === place.outboxSeq && sent.conversation === place.conversation)
-        sent.payload = this.#queuedPayload(sent) ?? sent.payload;
+      if (sent.amends === place.outboxSeq && sent.conversation === place.conversation) this.refresh(sent);
     }
     const payload = this.#forget(place);
     const hasAdditions = payload && (isAmendment || payload.content.case === 'files' || payload.mentions.length > 0);
