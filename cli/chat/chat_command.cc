@@ -42,6 +42,7 @@
 #include "cli/terminal/screen.h"
 #include "core/base/bounds.h"
 #include "core/base/text.h"
+#include "core/wire/message_kinds.h"
 
 namespace chasqui::cli {
 namespace {
@@ -178,6 +179,8 @@ class Chat {
     for (const client::Event& event : std::exchange(early_, {})) show(event);
     if (const std::uint64_t unsent = device_.client().unsent(); unsent > 0) {
       screen_.show_status(absl::StrCat(unsent, " earlier messages are still queued"));
+      for (const UnsentTarget& message : unsent_in(device_.client(), conversation_))
+        screen_.show_status("queued: " + content_words(message.payload));
     }
     screen_.listen({[this](std::string line) { on_line(std::move(line)); },
                     [this] { pending_edit_.first != 0 ? on_line("/quit") : end(); }, [this] { on_key(); },
@@ -202,8 +205,8 @@ class Chat {
     if (line.empty()) return;
     if (!is_utf8(line)) return reject("the message is not UTF-8");
     const bool may_amend = line.starts_with("/edit") || line.starts_with("/delete");
-    const UnsentTarget unsent = may_amend ? newest_unsent(device_.client(), conversation_) : UnsentTarget();
-    last_.is_own_unsent = unsent.number != OutboxSeq();
+    const auto unsent = may_amend ? unsent_in(device_.client(), conversation_) : std::vector<UnsentTarget>();
+    last_.is_own_unsent = !unsent.empty();
     auto said = parse_chat_line(line, last_);
     if (!said.ok()) return reject(said.status().message());
     if (said->hide != 0) return hide(Seq(said->hide));
@@ -211,7 +214,7 @@ class Chat {
     if (said->gate) return set_gate(*said->gate);
     if (said->save != 0) return files_.save(who(), said->save);
     if (said->gives_up) return give_up();
-    if (unsent.number && said->payload.about().seq() == 0) return amend(unsent, said->payload);
+    if (!unsent.empty() && said->payload.about().seq() == 0) return amend(unsent.back(), said->payload);
     std::vector<std::string> references;
     if (!said->file.empty()) {
       absl::StatusOr<OfferedFile> file = offer_file(said->file, said->is_unchanged, true);
@@ -293,10 +296,10 @@ class Chat {
       withdrawn_[unsent] = content_words(target.payload);  // on_refused() reports it once it is on disk.
       return;
     }
+    const std::string text = content_words(device_.client().unsent_payload(conversation_, unsent));
     if (const auto key = by_ticket_.find(unsent); key != by_ticket_.end() && own(key->second) != nullptr)
-      own(key->second)->text = content_words(change);
-    device_.transport().when_persisted(
-        [this, text = content_words(change)] { screen_.show_status("changed before sending: " + text); });
+      own(key->second)->text = text;
+    device_.transport().when_persisted([this, text] { screen_.show_status("changed before sending: " + text); });
   }
 
   // The last message here whose files are not all at the server.
@@ -521,7 +524,7 @@ class Chat {
     writers_.has_written(sender);
     if (event.has_change()) {  // nothing that could be answered
       if (began_) ask_members();
-    } else if (event.about().kind() == client::About::NOTHING || event.about().kind() == client::About::REPLY) {
+    } else if (wire::is_message(event.about())) {
       std::uint64_t& last = sender == device_.me().user ? last_.own : last_.other;
       last = std::max(last, event.seq());
       if (sender == peer_) last_.other = event.seq();
@@ -604,7 +607,7 @@ class Chat {
     OwnMessage* message = node ? own(node.mapped()) : nullptr;
     if (message != nullptr) {
       message->seq = accepted.seq.value();
-      if (message->about.kind() == client::About::NOTHING || message->about.kind() == client::About::REPLY)
+      if (wire::is_message(message->about))
         last_.own = std::max(last_.own, message->seq);  // Its event may arrive after the next /delete.
       if (accepted.time.ms != 0) message->time_ms = accepted.time.ms;
       raise(*message, std::max(State::Accepted, state_of(message->seq)));

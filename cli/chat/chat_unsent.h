@@ -1,24 +1,27 @@
-// Finds the unsent message to which /edit and /delete apply when they have no number.
+// Lists the unsent messages of a chat. Without a number, /edit and /delete apply to the newest one.
 #pragma once
 
+#include <vector>
+
 #include "core/client/client.h"
+#include "core/wire/message_kinds.h"
 
 namespace chasqui::cli {
 
 struct UnsentTarget {
-  OutboxSeq number;  // 0 if the conversation has no unsent message
+  OutboxSeq number;
   client::Payload payload;
 };
 
-[[nodiscard]] inline UnsentTarget newest_unsent(const client::Client& client, const ConversationId& conversation) {
-  UnsentTarget newest;
+[[nodiscard]] inline std::vector<UnsentTarget> unsent_in(const client::Client& client,
+                                                         const ConversationId& conversation) {
+  std::vector<UnsentTarget> unsent;
   for (const client::UnsentMessage& message : client.unsent_messages()) {
     client::Payload payload;
     if (message.conversation != conversation || !payload.ParseFromString(message.payload)) continue;
-    const bool is_message = !payload.has_about() || payload.about().kind() == client::About::REPLY;
-    if (is_message && !payload.has_change() && !payload.has_timer()) newest = {message.outbox_seq, payload};
+    if (wire::is_composed_message(payload)) unsent.push_back({message.outbox_seq, payload});
   }
-  return newest;
+  return unsent;
 }
 
 }  // namespace chasqui::cli

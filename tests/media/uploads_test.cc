@@ -78,6 +78,7 @@ TEST_F(UploadsOffline, a_picture_and_what_is_written_below_it_in_a_tunnel_arrive
   ASSERT_TRUE(server.start().ok());
   Program again(words("ana", {"chat", "beto"}));
   ASSERT_TRUE(again.sees("earlier messages are still queued")) << again.out() << again.err();
+  ASSERT_TRUE(again.sees("queued: below it")) << again.out() << again.err();
   ASSERT_TRUE(begins_to_come());
   again.signal(SIGKILL);
   again.wait();
