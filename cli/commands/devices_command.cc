@@ -37,6 +37,20 @@ void print(const json::object& device) {
               flag_at(device, "this") ? " (this one)" : "", network.empty() ? "" : ", from ", network.c_str());
 }
 
+// The server accepts any number, so that a revocation can be repeated. A typing error must not pass unnoticed.
+absl::Status warn_of_unknown_device(const Options& options) {
+  const absl::StatusOr<json::object> answer = ask_for(options, {{"devices", json::object()}}, "devices");
+  if (!answer.ok()) return answer.status();
+  const json::value* all = answer->if_contains("devices");
+  const auto is_target = [&](const json::value& one) {
+    return one.is_object() && number_at(one.get_object(), "device") == options.device.number;
+  };
+  if (all != nullptr && all->is_array() && std::ranges::none_of(all->get_array(), is_target))
+    print_notice(absl::StrCat("chasqui: warning: device ", options.device.number,
+                              " was not logged in: check the number in the list"));
+  return absl::OkStatus();
+}
+
 absl::Status carry_out(const Options& options) {
   const DeviceOptions& wanted = options.device;
   if (wanted.links) {
@@ -45,7 +59,10 @@ absl::Status carry_out(const Options& options) {
   if (wanted.ends && wanted.name) return usage_error("pass either --revoke or --name, not both");
   json::object body;
   if (wanted.number != 0) body["device"] = wanted.number;
-  if (wanted.ends) body["end"] = true;
+  if (wanted.ends) {
+    if (absl::Status status = warn_of_unknown_device(options); !status.ok()) return status;
+    body["end"] = true;
+  }
   if (wanted.name) {
     if (!is_utf8(*wanted.name))
       return absl::InvalidArgumentError("the name is not UTF-8, so nothing was changed: convert it to UTF-8");

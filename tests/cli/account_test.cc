@@ -41,7 +41,9 @@ TEST_F(Accounts, a_lost_device_is_found_by_its_name_and_logged_out) {
 
   EXPECT_EQ(chasqui("ana", {"devices", "--end"}).exit_code, 2) << "which one?";
   EXPECT_EQ(chasqui("ana", {"devices", "1", "--end"}).exit_code, 1) << "this one: chasqui logout";
+  EXPECT_NE(chasqui("ana", {"devices", "9", "--end"}).err.find("device 9 was not logged in"), std::string::npos);
   const Ran ended = chasqui("ana", {"devices", "2", "--end"});
+  EXPECT_EQ(ended.err, "");
   EXPECT_EQ(ended.exit_code, 0) << ended.err;
   EXPECT_EQ(devices("ana").size(), 1U);
   EXPECT_EQ(chasqui("ana-laptop", {"conversations"}).exit_code, 1) << "it is out";
