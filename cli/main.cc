@@ -84,6 +84,7 @@ int run(int argc, const char* const* argv) {
     case Command::Sso: return chasqui::cli::run_sso(options);
     case Command::Totp: return chasqui::cli::run_totp(options);
     case Command::Token: return chasqui::cli::run_token(options);
+    case Command::Server: return chasqui::cli::run_server(options);
     case Command::Report: return chasqui::cli::run_report(options);
     case Command::Directory: return chasqui::cli::run_directory(options);
     case Command::Chats: return chasqui::cli::run_chats(options);

@@ -424,7 +424,7 @@ constexpr AdminAction grant_actions[] = {
      .view = AdminView::Grants,
      .example = "--issuer ana"},
     {.name = "keep",
-     .summary = "Make a reset link, invitation, or admin or embed token depend on you instead of its issuer",
+     .summary = "Make a reset link, invitation, or admin, embed, guests or scim token depend on you, not its issuer",
      .method = "POST",
      .path = "/v1/admin/grants/{id}/keep",
      .parameters = {{grant_id}},
@@ -512,7 +512,7 @@ constexpr AdminAction retention_actions[] = {
 constexpr AdminAction audit_actions[] = {
     {.path = "/v1/admin/audit",
      .parameters = {{{"--actor", "actor", "List only what this user has done"},
-                     {"--target", "target", "List only what was done to this user, invitation or report"},
+                     {"--target", "target", "List only what was done to this user, group ID, invitation or report"},
                      {"--action", "action",
                       "List only this action, such as login.failed, or a group of actions, such as login"},
                      {"--category", "category", "List only administration or access"},

@@ -11,6 +11,8 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "cli/args/chat_help.h"
 #include "cli/args/message_arguments.h"
 #include "cli/args/typed_words.h"
 #include "cli/format/outcome.h"
@@ -123,6 +125,8 @@ void add_credential_commands(CLI::App& grammar, Options& options) {
   add_totp_option(*disable, options);
 
   add_command(grammar, options, Command::Token, "token", "Print this device's secret bearer token for the HTTP API");
+  add_command(grammar, options, Command::Server, "server", "Print or change the server URLs that this device remembers")
+      ->add_option("URLS", options.link, "New URLs of the same cluster, separated by commas");
 }
 
 void add_people_commands(CLI::App& grammar, Options& options) {
@@ -191,6 +195,8 @@ void add_chat_commands(CLI::App& grammar, Options& options, std::vector<std::str
   CLI::App* chat = add_command(grammar, options, Command::Chat, "chat",
                                "Open an interactive chat; other commands can run alongside it");
   chat->add_option("WHO", options.who, who_words)->required();
+  chat->footer("Commands in a chat, where #N is a message's number:\n  " +
+               absl::StrReplaceAll(chat_commands, {{", ", "\n  "}, {" and ", "\n  "}}) + "\n\n" + footer);
 
   CLI::App* send = add_command(grammar, options, Command::Send, "send",
                                "Send a message; exits with 0 once the server acknowledges it");

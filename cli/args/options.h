@@ -64,7 +64,8 @@ enum class Command {
   Directory,
   Chats,
   OrganizeChat,
-  Starred
+  Starred,
+  Server,
 };
 
 enum class ChatAction {

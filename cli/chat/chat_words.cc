@@ -10,17 +10,13 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "cli/args/chat_help.h"
 #include "cli/format/content_json.h"
 
 namespace chasqui::cli {
 namespace {
 
 using client::About;
-
-constexpr char known_words[] =
-    "/reply [#N] TEXT, /edit [#N] TEXT, /delete [#N], /react [#N] [EMOJI], /pin [#N], /unpin [#N], /hide [#N], /info "
-    "[#N], /poll QUESTION | OPTION | OPTION, /vote [#N] [OPTION ...], /timer TIME, /location LATITUDE LONGITUDE "
-    "[NAME], /file [--unchanged] PATH [CAPTION], /cancel, /save [#N], /block, /unblock, /accept and /quit";
 
 struct Word {
   std::string_view word;
@@ -170,7 +166,7 @@ absl::StatusOr<Said> parse_chat_line(const std::string& line, const LastMessages
   const auto* word = std::find_if(std::begin(command_words), std::end(command_words),
                                   [&](const Word& one) { return one.word == typed; });
   if (word == std::end(command_words)) {
-    return absl::InvalidArgumentError(absl::StrCat("unknown command ", typed, ": the commands are ", known_words,
+    return absl::InvalidArgumentError(absl::StrCat("unknown command ", typed, ": the commands are ", chat_commands,
                                                    "; to start a message with /, type //"));
   }
   const bool means_unsent = last.is_own_unsent && (word->kind == About::EDIT || word->kind == About::DELETION);

@@ -7,6 +7,7 @@ namespace chasqui::cli {
 
 int run_account(const Options& options);  // register, login
 int run_logout(const Options& options);
+int run_server(const Options& options);
 int run_password(const Options& options);
 int run_unregister(const Options& options);
 int run_devices(const Options& options);

@@ -58,8 +58,10 @@ absl::Status redeem_reset_link(const Options& options) {
   if (options.json) {
     print_json_line(*user);
   } else {
-    std::printf("The password is set. To log in, run: %schasqui --server %s login %s\n",
-                handle == login.credentials.handle ? "chasqui logout; " : "", servers->text().c_str(), handle.c_str());
+    const char* ca_flag = options.ca_file.empty() ? "" : " --ca-file FILE";
+    std::printf("The password is set. To log in, run: %schasqui --server %s%s login %s\n",
+                handle == login.credentials.handle ? "chasqui logout; " : "", servers->text().c_str(), ca_flag,
+                handle.c_str());
   }
   return absl::OkStatus();
 }

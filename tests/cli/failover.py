@@ -53,6 +53,33 @@ def two_proxies(deploy: Deploy) -> Iterator[tuple[Client, Proxy, Proxy]]:
 
 
 @scenario
+def remembered_urls_can_be_replaced(deploy: Deploy) -> None:
+    with deploy() as site:
+        site.start_and_register()
+        target = site.url().removeprefix("http://")
+
+        def beto(*arguments: object, code: int = 0) -> Output:
+            return site.run("chasqui", "--home", "beto", "--timeout", 5, *arguments, code=code)
+
+        with Proxy(target, http=True) as proxy:
+            old_url = f"http://{proxy.address}"
+            site.run("chasqui", "--home", "beto", "--server", old_url, "register", "beto", *PASSWORD)
+            beto("send", "ana", "first")
+        beto("send", "ana", "queued", code=EXIT_UNAVAILABLE)
+        beto("server", "ftp://127.0.0.1", code=2)
+        assert "unchanged" in beto("server", old_url, code=EXIT_UNAVAILABLE).stderr
+        (site.root / "other").mkdir()
+        with Deployment(site.programs, site.root / "other") as other:
+            other.start_all()
+            assert "unchanged" in beto("server", f"{site.url()},{other.url()}", code=1).stderr
+        assert beto("server").stdout.strip() == old_url
+
+        assert f"could not check {old_url}" in beto("server", f"{old_url},{site.url()}").stderr
+        beto("send", "ana", "sent")
+        assert site.texts(1, "beto") == ["first", "queued", "sent"]
+
+
+@scenario
 def first_node_has_no_majority(deploy: Deploy) -> None:
     with deploy(3) as site:
         site.start_and_register()
