@@ -141,7 +141,7 @@ const std::vector<KeyRow>& config_key_rows() {
                  "enable HTTPS. If empty, the server uses plain text.",
                  &Config::tls_certificate),
       string_row("tls.key",
-                 "PEM file with the private key for tls.certificate. Only its owner may have access to it. SIGHUP "
+                 "PEM file with the private key for tls.certificate. Its mode must be 0640 or stricter. SIGHUP "
                  "reloads the certificate and the key.",
                  &Config::tls_key),
       list_row("http.origins",
@@ -199,7 +199,7 @@ const std::vector<KeyRow>& config_key_rows() {
                  "init-certs`. If empty, the nodes in cluster.peers use plain text, which is allowed only on loopback.",
                  &Config::peer_certificate),
       string_row("cluster.key",
-                 "PEM file with the private key for cluster.certificate. Only its owner may have access to it. SIGHUP "
+                 "PEM file with the private key for cluster.certificate. Its mode must be 0640 or stricter. SIGHUP "
                  "reloads the certificate, the key and the CA.",
                  &Config::peer_key),
       string_row("cluster.ca", "PEM file with the certificate of the cluster's own certificate authority (CA).",

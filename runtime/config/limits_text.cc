@@ -4,6 +4,7 @@
 #include <array>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/base/text.h"
 #include "core/gateway/link_preview.h"
 #include "core/wire/chat_settings.h"
@@ -28,6 +29,41 @@ constexpr std::array shared_limits{
     &Limits::heartbeat_ms,          &Limits::gone_after_ms,
     &Limits::clock_jump_ms_max,     &Limits::clock_confirm_ms,
 };
+
+// The limits that an operator may need to change, by topic. All others are listed as internal.
+struct LimitTopic {
+  const char* title;
+  const char* prefixes;  // of the keys, separated by spaces
+};
+
+constexpr auto limit_topics = std::to_array<LimitTopic>({
+    {"Messages and files",
+     "message_bytes_ websocket_ send_ forward_ blob_ upload_ partial_ push_device_ link_preview_"},
+    {"Accounts and logins", "devices_ device_name_ handle_ password_ registration_ login_ sso_ signup_"},
+    {"Spam and abuse", "lookup_ trusted_ group_create_ first_message_ add_user_ report_"},
+    {"Connections and the API", "connection_ hello_per_ hello_burst tls_ ping_ idle_ drain_ api_ scim_ polls_"},
+    {"Cluster and storage", "election_ heartbeat_ gone_ moves_ stream_bytes_ scrub_ purge_ overlay_bytes_"},
+});
+
+const LimitTopic* topic_of(const LimitRow& row) {
+  for (const LimitTopic& topic : limit_topics) {
+    for (const auto prefix : absl::StrSplit(topic.prefixes, ' ')) {
+      if (row.name.starts_with(std::string(prefix))) return &topic;
+    }
+  }
+  return nullptr;
+}
+
+// Without a topic, it lists the internal limits.
+std::string limit_table(const LimitTopic* topic) {
+  std::string out = "| Key | Default | Bench | Unit | Description |\n|---|---:|---:|---|---|\n";
+  for (const LimitRow& row : all_limits) {
+    if (topic_of(row) != topic) continue;
+    absl::StrAppend(&out, "| `", text(row.name), "` | ", row.normal, " | ", row.bench, " | ", text(row.unit), " | ",
+                    text(row.reason), is_shared_limit(row) ? " **Use the same value on all nodes.**" : "", " |\n");
+  }
+  return out;
+}
 
 // A compile-time bound that users or client authors can run into.
 struct FixedLimit {
@@ -113,13 +149,9 @@ std::string limits_markdown() {
       "per-node limits apply to each core node, with [these exceptions](../operating/threads.md#limits).\n"
       "A request that needs more than a whole burst fails with INVALID_ARGUMENT, or an upload with HTTP 413.\n"
       "[Trust](../operating/accounts.md#choose-who-is-a-stranger) defines who is a stranger.\n"
-      "The [glossary](glossary.md) defines the terms.\n\n"
-      "| Key | Default | Bench | Unit | Description |\n"
-      "|---|---:|---:|---|---|\n";
-  for (const LimitRow& row : all_limits) {
-    absl::StrAppend(&out, "| `", text(row.name), "` | ", row.normal, " | ", row.bench, " | ", text(row.unit), " | ",
-                    text(row.reason), is_shared_limit(row) ? " **Use the same value on all nodes.**" : "", " |\n");
-  }
+      "The [glossary](glossary.md) defines the terms.\n";
+  for (const LimitTopic& topic : limit_topics)
+    absl::StrAppend(&out, "\n### ", topic.title, "\n\n", limit_table(&topic));
   out +=
       "\n## Fixed limits\n\n"
       "These limits are part of the protocol or the storage format and cannot be configured. Each is a maximum\n"
@@ -129,7 +161,11 @@ std::string limits_markdown() {
   for (const FixedLimit& limit : fixed_limits) {
     absl::StrAppend(&out, "| ", text(limit.description), " | ", limit.value, " | ", text(limit.unit), " |\n");
   }
-  return out;
+  out +=
+      "\n## Internal limits\n\n"
+      "These keys of `[limits]` size the server's queues, batches and timeouts. Keep their defaults unless an error\n"
+      "message or a page of this manual names one.\n\n";
+  return out + limit_table(nullptr);
 }
 
 }  // namespace chasqui
