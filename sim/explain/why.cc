@@ -112,6 +112,9 @@ void print(const Teller::Told& told, const std::vector<std::string>& names, std:
     if (speaks_of(told.lines[i], names)) choose(i);
   }
   if (!told.lines.empty()) choose(told.lines.size() - 1);
+  for (std::size_t i = 0; i < told.lines.size(); ++i) {
+    if (told.lines[i].find("-> append ") != std::string::npos) choose(i);
+  }
   std::sort(chosen.begin(), chosen.end());
   for (const std::size_t i : chosen) absl::StrAppend(&out, "\n", std::string(16, ' '), cut(told.lines[i]));
   if (chosen.size() < told.lines.size()) {

@@ -28,6 +28,10 @@ TEST(Plan, a_bad_line_is_named) {
   ASSERT_FALSE(parsed.ok());
   EXPECT_NE(parsed.status().message().find("line 3"), absl::string_view::npos) << parsed.status();
   EXPECT_FALSE(parse_plan("").ok());
+  const auto unsorted = parse_plan(
+      "chasqui-sim plan 1\nseconds 1\nnodes 1\nshards 1\nowners 0\ncontacts 0\n"
+      "item 9 send subject=0 object=0 length=0 size=1\nitem 5 send subject=0 object=0 length=0 size=1\n");
+  EXPECT_EQ(unsorted.status().message(), "invalid plan: item 5 follows item 9: sort the items by their time or K");
 }
 
 TEST(Plan, calm_has_no_faults_and_single_only_one_family) {

@@ -50,14 +50,8 @@ class Parser {
                                                        "'. Run `chasqui-sim plan` to see the format"));
       }
     }
-    if (!fits()) {
-      return absl::InvalidArgumentError(
-          "invalid plan: check that nodes, shards, seconds and the knobs round_ns and per_process are at least 1, that "
-          "there is a device, that every user has contacts in the same cluster, that items are sorted by time and "
-          "their subjects exist, and that zones and regions, if present, cover every process. Regions count up from 0, "
-          "and "
-          "region_delays_ms has a value for each pair of them");
-    }
+    if (const std::string fault = find_fault(); !fault.empty())
+      return absl::InvalidArgumentError("invalid plan: " + fault);
     return plan_;
   }
 
@@ -159,28 +153,36 @@ class Parser {
            plan_.region_delays_ms.size() == std::size_t{plan_.region_count()} * plan_.region_count();
   }
 
-  bool fits() {
+  // Returns the first rule that the plan breaks, or an empty string.
+  std::string find_fault() {
     plan_.people = static_cast<std::uint32_t>(plan_.contacts.size());
-    if (plan_.seconds == 0 || plan_.nodes == 0 || plan_.shards == 0 || plan_.owners.empty()) return false;
-    if (plan_.knobs.round_ns == 0 || plan_.knobs.per_process == 0) return false;
-    if (!plan_.zones.empty() && plan_.process_of(plan_.nodes - 1) >= plan_.zones.size()) return false;
-    if (!plan_.regions.empty() && !do_regions_fit()) return false;
+    if (plan_.seconds == 0 || plan_.nodes == 0 || plan_.shards == 0 || plan_.owners.empty())
+      return "it needs at least one second, node, shard and device";
+    if (plan_.knobs.round_ns == 0 || plan_.knobs.per_process == 0)
+      return "the knobs round_ns and per_process must be at least 1";
+    if (!plan_.zones.empty() && plan_.process_of(plan_.nodes - 1) >= plan_.zones.size())
+      return "`zones` must cover every process";
+    if (!plan_.regions.empty() && !do_regions_fit())
+      return "`regions` must cover every process and count up from 0, and `region_delays_ms` needs each pair";
     for (const std::uint32_t owner : plan_.owners) {
-      if (owner >= plan_.people) return false;
+      if (owner >= plan_.people) return absl::StrCat("owner ", owner, " has no `contacts` line");
     }
     for (std::uint32_t person = 0; person < plan_.people; ++person) {
-      if (plan_.contacts[person].empty()) return false;
+      if (plan_.contacts[person].empty()) return absl::StrCat("person ", person, " needs a contact");
       for (const std::uint32_t other : plan_.contacts[person]) {
-        if (other >= plan_.people || plan_.cluster_of(other) != plan_.cluster_of(person)) return false;
+        if (other >= plan_.people || plan_.cluster_of(other) != plan_.cluster_of(person))
+          return absl::StrCat("contact ", other, " of person ", person, " must be a person of the same cluster");
       }
     }
     Time last = 0;
     for (const Item& item : plan_.items) {
-      if (item.at < last) return false;
+      if (item.at < last)
+        return absl::StrCat("item ", item.at, " follows item ", last, ": sort the items by their time or K");
       last = item.at;
-      if (item.subject >= plan_.owners.size()) return false;
+      if (item.subject >= plan_.owners.size())
+        return absl::StrCat("the subject of item ", item.at, " must be below ", plan_.owners.size());
     }
-    return true;
+    return {};
   }
 
   Plan plan_;

@@ -99,7 +99,7 @@ std::string failing(const Regression& regression, const Report& report) {
     const std::uint64_t times = reached(name, report);
     if (times < least) {
       return absl::StrCat("it has gone blind: ", name, " was reached ", times, " times, and must be at least ", least,
-                          ": let the plan reach it again, or say in the story why it cannot");
+                          ": check the name, and update the plan or its must_reach line");
     }
   }
   return {};
