@@ -10,7 +10,7 @@ import { texts } from '../i18n.js';
 import { nameOf } from '../people.js';
 import { showChatOrInvitation } from '../place.js';
 import { showsPreviews } from '../push/preferences.js';
-import { Avatar } from '../views/avatar.js';
+import { Avatar, Name } from '../views/avatar.js';
 import { Icon, IconButton } from '../views/icon.js';
 import { useMessage, watchNames } from '../watch.js';
 import { senderOf, type Subject } from './arrival.js';
@@ -66,9 +66,9 @@ function Card({ subject }: { subject: Subject }): JSX.Element {
         <span class="alert-text">
           <bdi class="alert-title">{title}</bdi>{' '}
           <span class="alert-body">
-            {hasSender && (
+            {person && hasSender && (
               <span class="row-prefix">
-                <bdi>{sender}</bdi>
+                <Name person={person} isPlain />
                 {': '}
               </span>
             )}
