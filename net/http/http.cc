@@ -251,7 +251,9 @@ std::optional<HttpResponse> HttpConnection::refuse_upgrade(const HttpRequest& re
     const bool is_ours =
         !server_.config_.web.empty() && is_own_page(given, std_text(request[http::field::host]), stream_.is_tls());
     if (!is_ours && !server_.is_named(given)) {
-      return http_problem(403, "this origin is not allowed to connect: add it to http.origins on the server");
+      return http_problem(403,
+                          "this origin is not allowed to connect: add it to http.origins on the server, or to "
+                          "http.public if it is the server's own URL");
     }
   }
   const auto offers = request.equal_range(http::field::sec_websocket_protocol);

@@ -129,7 +129,8 @@ std::string certificate_refusal(const SSL* ssl, const std::string& host, const s
                  ? "the server's certificate is signed by an unknown certificate authority (CA): if you trust that CA, "
                    "pass its certificate with --ca-file FILE"
                  : absl::StrCat("the server's certificate is not signed by a certificate authority (CA) in ", ca_file,
-                                ": ask the server's operator for the correct CA certificate");
+                                ": ask the server's operator for the correct CA certificate, and whether the server "
+                                "sends its intermediate certificates");
     default:
       return absl::StrCat("the server's certificate was rejected: ", X509_verify_cert_error_string(refused->error),
                           ": ask the server's operator to renew it");

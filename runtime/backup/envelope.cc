@@ -56,7 +56,8 @@ absl::StatusOr<std::string> unseal(std::string_view name, std::string object, co
   if (!object.ends_with(checksum(name, std::string_view(object).substr(0, end)))) return damaged;
   if (object[4] < 1 || object[4] > envelope_version_max)
     return absl::FailedPreconditionError(subject + " has a newer format: upgrade chasquid");
-  if (object[5] != '\0' && !key) return absl::PermissionDeniedError(subject + " is encrypted: supply its key file");
+  if (object[5] != '\0' && !key)
+    return absl::PermissionDeniedError(subject + " is encrypted: supply its key with --key-file or backup.key_file");
   if (object[5] == '\0' && key)
     return absl::PermissionDeniedError(subject + " is not encrypted: omit the key file, or use another destination");
 

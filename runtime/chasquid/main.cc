@@ -268,6 +268,8 @@ int run(Options& options) {
                    {{"reason", std::string(status.message())}});
     }
     log_expiring_certificates(*config, tls->get(), *peer_tls, member);
+    if (options.config_file.empty())
+      logging::log(logging::Level::Warn, "no configuration file was checked: to check one, pass --config FILE");
     std::cout << "the configuration is good\n";
     return 0;
   }
