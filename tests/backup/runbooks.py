@@ -8,23 +8,27 @@ import signal
 import subprocess
 
 from object_store import minio
-from pyharness import REPOSITORY
 from pyharness.backup_site import backup_site, timestamp
+from pyharness.manual import Page
 from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for
 
 
 def follow(site, heading, time="", s3=""):
-    pages = "".join((REPOSITORY / "docs/operating" / name).read_text() for name in ("backup.md", "recovery.md"))
-    section = pages.split(f"## {heading}\n")[1].split("\n#")[0]
+    pages = [Page(f"docs/operating/{name}") for name in ("backup.md", "recovery.md")]
     values = {"/var/lib/chasqui": site.data(1), "/var/backups/chasqui": site.root / "backups", "/var/tmp/node": "data", "/var/tmp/": "",
               "/etc/chasqui/chasquid.toml": site.write_config(1), "/etc/chasqui/": "", "https://s3.example.org": s3,
               "-o chasqui": "", "2027-03-01T14:30:00Z": time}
-    section = re.sub("|".join(values), lambda found: str(values[found[0]]), section)
-    for config in re.findall(r"```toml\n(.*?)```", section, re.S):
+
+    def blocks(language):
+        texts = [text for page in pages for text in page.texts_under(heading, language)]
+        return [re.sub("|".join(values), lambda found: str(values[found[0]]), text) for text in texts]
+
+    [commands] = blocks("sh")
+    for config in blocks("toml"):
         site.extra_config = config + "archive_interval_s = 1\n"
         site.restart(*site.nodes)
-    for line in re.search(r"```sh\n(.*?)```", section, re.S)[1].splitlines():
+    for line in commands.splitlines():
         if line == "systemctl stop chasquid":
             site.stop(1)
         elif line == "systemctl start chasquid":

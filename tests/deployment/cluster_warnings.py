@@ -20,6 +20,7 @@ from typing import Any
 
 from pyharness import REPOSITORY
 from pyharness.deployment import DAY, Deployment
+from pyharness.manual import Page
 from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for
 
@@ -103,8 +104,7 @@ def expiry_in(path: str) -> int:
 
 
 def commands_under(heading: str) -> list[str]:
-    section = (REPOSITORY / "docs/operating/tls.md").read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
-    return re.findall(r"```sh\n(.*?)```", section, re.S)
+    return Page("docs/operating/tls.md").texts_under(heading, "sh")
 
 
 def run_commands(site: Site, commands: str) -> None:
