@@ -65,7 +65,7 @@ def remembered_urls_can_be_replaced(deploy: Deploy) -> None:
             old_url = f"http://{proxy.address}"
             site.run("chasqui", "--home", "beto", "--server", old_url, "register", "beto", *PASSWORD)
             beto("send", "ana", "first")
-        beto("send", "ana", "queued", code=EXIT_UNAVAILABLE)
+        beto("send", "ana", "unreachable", code=EXIT_UNAVAILABLE)
         beto("server", "ftp://127.0.0.1", code=2)
         assert "unchanged" in beto("server", old_url, code=EXIT_UNAVAILABLE).stderr
         (site.root / "other").mkdir()
@@ -76,7 +76,7 @@ def remembered_urls_can_be_replaced(deploy: Deploy) -> None:
 
         assert f"could not check {old_url}" in beto("server", f"{old_url},{site.url()}").stderr
         beto("send", "ana", "sent")
-        assert site.texts(1, "beto") == ["first", "queued", "sent"]
+        assert site.texts(1, "beto") == ["first", "sent"]
 
 
 @scenario
