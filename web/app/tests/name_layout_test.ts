@@ -13,7 +13,7 @@ async function preview(name: string, handle: string): Promise<{ width: number; i
     await account.join(await scene.choir.createLink());
     await (await account.conversation(scene.choir.id)).send('Where is my order?').until('accepted');
   }
-  const prefix = page.locator('.row-prefix', { hasText: `@${handle}:` });
+  const prefix = page.locator('nav .row .row-prefix', { hasText: `@${handle}:` });
   await prefix.waitFor();
   return prefix
     .locator('> *')
