@@ -184,7 +184,10 @@ export class Alerts {
     });
     const left = [...this.#expected];
     const matched = probe.alerts.map(({ kind, text }) => {
-      const index = left.findLastIndex((one) => one.kind === kind && one.matches(text));
+      // Without previews, all alerts have the same text, so an optional one must not take the place of a required one.
+      const fits = (one: Expected): boolean => one.kind === kind && one.matches(text);
+      const required = left.findLastIndex((one) => fits(one) && one.isRequired());
+      const index = required < 0 ? left.findLastIndex(fits) : required;
       const [entry] = index < 0 ? [] : left.splice(index, 1);
       return (
         entry ?? assert.fail(`a ${kind} "${text}" was not prescribed; expected: ${this.#describe(this.#expected)}`)
