@@ -45,6 +45,29 @@ test('an_edit_that_began_before_its_message_left_becomes_an_ordinary_edit', asyn
   await page.locator('.unsent').waitFor({ state: 'detached' });
 });
 
+test('queued_reactions_and_votes_are_shown_and_can_be_changed', async () => {
+  const news = await scene.direct.send('I passed').until('delivered');
+  const poll = await scene.direct
+    .sendPoll({ question: 'When?', options: ['Friday', 'Sunday'], choicesMax: 2 })
+    .until('delivered');
+  await scene.open('beto');
+  await server.kill();
+  const reaction = page.locator('.reactions .is-own');
+  await ana.choose('I passed', '🎉');
+  await reaction.locator('.pending-mark').waitFor();
+  await ana.choose('I passed', '🎉');
+  await reaction.waitFor({ state: 'detached' });
+  for (const day of ['Friday', 'Sunday']) {
+    await page.locator('.poll label', { hasText: day }).click();
+    await page.locator('.poll label', { hasText: day }).locator('.count', { hasText: '1' }).waitFor();
+  }
+  await ana.choose('I passed', '👍');
+  await server.start();
+  await until(() => news.reactions[0]?.text === '👍');
+  assert.deepEqual(poll.votes[0]?.options, [0, 1]);
+  await until(async () => (await page.locator('.pending-mark').count()) === 0);
+});
+
 test('a_message_that_may_have_left_shows_that_it_is_being_deleted', async (t) => {
   const proxy = await TcpProxy.start(new URL(server.url).host);
   t.after(() => proxy.stop());

@@ -10,6 +10,7 @@ import { raiseList } from '../session.js';
 import { Face, Name } from '../views/avatar.js';
 import { closeSheet, Dialog } from '../views/dialog.js';
 import { useMessage } from '../watch.js';
+import { votesOf } from './queued_choices.js';
 import { reactionsByEmoji } from './reactions.js';
 import { detailTexts } from './texts.js';
 
@@ -103,7 +104,8 @@ export function ReactionList({ message, first }: { message: Message; first: stri
 
 export function VoteList({ message }: { message: Message }): JSX.Element | null {
   useMessage(message);
-  const { content, votes } = message;
+  const { content } = message;
+  const votes = votesOf(message);
   if (content.kind !== 'poll') return null;
   return (
     <Dialog title={detailTexts().pollResults} kind="choices">

@@ -10,6 +10,7 @@ import { maySendHere } from '../groups/rights.js';
 import { texts } from '../i18n.js';
 import { attachmentsIn, isVisual } from '../media/kinds.js';
 import { Thumbnail } from '../media/thumbnail.js';
+import { queuedChoice } from '../message_details/queued_choices.js';
 import { reactionsByEmoji } from '../message_details/reactions.js';
 import { selectedTextIn } from '../message_details/selected_text.js';
 import { nameOf } from '../people.js';
@@ -21,6 +22,7 @@ import { readingTexts } from '../reading/texts.js';
 import { reasonOf } from '../reason.js';
 import { attempt, tell } from '../results/report.js';
 import { acknowledge } from '../results/state.js';
+import { PendingMark } from '../results/change.js';
 import { clock } from '../times.js';
 import { showSent, type Timeline } from '../timeline.js';
 import { useMessage, useMessageAt, watch } from '../watch.js';
@@ -239,6 +241,7 @@ function Reactions({ message }: { message: Message }): JSX.Element | null {
           onClick={() => (sheet.value = { kind: 'reactions', message, first: emoji })}
         >
           {emoji} {people.length > 1 && people.length}
+          {people.includes(me) && queuedChoice(message, 'reaction') && <PendingMark />}
         </button>
       ))}
     </div>

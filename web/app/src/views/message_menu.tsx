@@ -13,6 +13,7 @@ import { contactTexts } from '../contacts/texts.js';
 import { EmojiPicker } from '../emoji/picker.js';
 import { may } from '../groups/rights.js';
 import { texts, type Texts } from '../i18n.js';
+import { reactionsOf } from '../message_details/queued_choices.js';
 import { detailTexts } from '../message_details/texts.js';
 import { unsentActions } from '../message_details/unsent_actions.js';
 import { isErased } from '../message_lookup.js';
@@ -142,7 +143,7 @@ export function MessageMenu({
 }: Extract<Sheet, { kind: 'message' }>): JSX.Element {
   const t = texts.value;
   useMessage(message);
-  const own = message.reactions.find(({ from }) => from === message.conversation.account.me)?.text;
+  const own = reactionsOf(message).find(({ from }) => from === message.conversation.account.me)?.text;
   const [isPicking, setPicking] = useState(false);
   const react = (emoji: string): void => {
     attempt(message.react(emoji === own ? '' : emoji));

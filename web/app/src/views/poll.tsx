@@ -4,16 +4,18 @@ import type { JSX } from 'preact';
 
 import { maySendHere } from '../groups/rights.js';
 import { texts } from '../i18n.js';
+import { queuedChoice, votesOf } from '../message_details/queued_choices.js';
 import { detailTexts } from '../message_details/texts.js';
 import { sheet } from '../place.js';
 import { attempt } from '../results/report.js';
+import { PendingMark } from '../results/change.js';
 import { watch } from '../watch.js';
 
 export function Poll({ message, poll }: { message: Message; poll: PollContent }): JSX.Element {
   const t = texts.value;
   watch(message);
   const { me } = message.conversation.account;
-  const { votes } = message;
+  const votes = votesOf(message);
   const own = votes.find(({ from }) => from === me)?.options ?? [];
   const isOne = (poll.choicesMax ?? 1) === 1;
   const choose = (option: number): void => {
@@ -42,7 +44,8 @@ export function Poll({ message, poll }: { message: Message; poll: PollContent })
           );
         })}
         <small>
-          {isOne ? t.votes(votes.length) : `${t.chooseUpTo(poll.choicesMax ?? 1)} · ${t.votes(votes.length)}`}
+          {isOne ? t.votes(votes.length) : `${t.chooseUpTo(poll.choicesMax ?? 1)} · ${t.votes(votes.length)}`}{' '}
+          {queuedChoice(message, 'vote') && <PendingMark />}
         </small>
       </fieldset>
       <button

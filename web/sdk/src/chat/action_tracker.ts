@@ -1,6 +1,14 @@
 // Tracks an Account's pending and refused actions, and emits `pending` and `refusals`. actions.ts describes them.
 import type { AccountEvents } from '../account_events.js';
-import { actionOf, directActionOf, isRefused, unstoredActions, type PendingAction, type Refusal } from './actions.js';
+import {
+  actionOf,
+  choiceOf,
+  directActionOf,
+  isRefused,
+  unstoredActions,
+  type PendingAction,
+  type Refusal,
+} from './actions.js';
 import { toHex } from '../base/bytes.js';
 import type { Conversation } from './conversation.js';
 import type { ConversationHost } from './conversation_host.js';
@@ -35,6 +43,7 @@ export class ActionTracker {
     const queued = this.#parts.queued().map(({ conversation, payload }) => ({
       conversation,
       ...actionOf(payload),
+      ...choiceOf(payload),
       survivesRestart: true,
     }));
     const unstored = [...this.#unstored].map(({ action, conversation }) => ({

@@ -24,6 +24,10 @@ export interface Action {
 export interface PendingAction extends Action {
   /** If it is false, closing the account or the page cancels the action. */
   survivesRestart: boolean;
+  /** Present only for a reaction. It is empty if the reaction is being removed. */
+  emoji?: string;
+  /** Present only for a vote: the indices of the chosen options. */
+  options?: number[];
 }
 /** A refused action, which is stored until `account.dismissRefusal()`. It contains no message content. */
 export interface Refusal extends Action {
@@ -73,4 +77,9 @@ export function actOf({ about, content }: Payload): string {
 export function actionOf(payload: Payload): Omit<Action, 'conversation'> {
   const change = payload.content.case === 'change' && { change: intentOf(payload.content.value) };
   return { action: actOf(payload), number: payload.about && Number(payload.about.seq), ...change };
+}
+
+export function choiceOf({ about, content, votes }: Payload): Pick<PendingAction, 'emoji' | 'options'> {
+  if (about?.kind === About_Kind.VOTE) return { options: [...votes] };
+  return about?.kind === About_Kind.REACTION ? { emoji: content.case === 'text' ? content.value : '' } : {};
 }
