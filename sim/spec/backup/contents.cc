@@ -135,7 +135,9 @@ std::int64_t Contents::restorable(ShardId shard, std::int64_t time_ms) const {
     const std::uint64_t last = reach(shard, snapshot.index);
     std::int64_t until_ms = snapshot.until_ms;
     for (const backup::Watermark& watermark : shards.at(shard).watermarks) {
-      if (watermark.index <= last) until_ms = std::max(until_ms, watermark.time_ms);
+      // The watermark with the highest index counts, even if a leader's empty entry has left its time behind.
+      const bool is_superseded = snapshot.until_ms != 0 && watermark.index < snapshot.index;
+      if (watermark.index <= last && !is_superseded) until_ms = std::max(until_ms, watermark.time_ms);
     }
     until_ms = std::min(until_ms, time_ms) / 1'000 * 1'000;
     if (until_ms >= snapshot.from_ms) latest = std::max(latest, until_ms);
