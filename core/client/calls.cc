@@ -254,6 +254,7 @@ void Calls::enter(Call& call, CallState::Phase phase, MonoTime deadline) {
   update.set_conversation(call.conversation.str());
   update.set_id(call.state.id());
   *update.mutable_state() = call.state;
+  call.check_due = MonoTime::never();
 }
 
 void Calls::end(Call& call, CallInfo::Outcome outcome) {
@@ -323,6 +324,7 @@ void Calls::check_invariants() const {
   for (const Call& call : calls_) {
     CHASQUI_ASSERT((call.state.phase() == CallState::ENDED) == (call.deadline == MonoTime::never()),
                    "no phase lasts for ever");
+    CHASQUI_ASSERT(call.is_hidden() || call.check_due == MonoTime::never(), "only a hidden call polls the server");
     CHASQUI_ASSERT(!call.is_active() || (call.record->is_answered() && !call.record->is_over()),
                    "a call is active only while the log says so");
     call.channel.check_invariants();
