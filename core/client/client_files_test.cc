@@ -203,6 +203,27 @@ TEST_F(ClientFilesTest, one_that_the_server_refuses_with_its_files_there_is_not_
   EXPECT_THAT(ana.heard<SendRefused>(), SizeIs(1));
 }
 
+TEST_F(ClientFilesTest, a_message_that_a_copy_of_the_device_has_sent_again_is_not_reported_as_refused) {
+  ana.settle();
+  ASSERT_TRUE(ana.send_files(chat, "the beach", {"beach.jpg"}).ok());
+  ana.settle();
+  ana.bring();
+  ana.break_connection();
+  ana.sync_journal();
+  server.blobs.clear();
+  ModelDevice copy{server, 1, 1};
+  copy.journal = ana.journal;
+  copy.open();
+  copy.settle_for(1'000);
+  ASSERT_THAT(server.texts(chat), ElementsAre("the beach"));
+  copy.break_connection();
+  ana.brings_files = true;
+  ana.settle_for(60'000);
+  EXPECT_THAT(ana.heard<SendRefused>(), IsEmpty());
+  EXPECT_THAT(ana.heard<SendAccepted>(), SizeIs(1));
+  EXPECT_THAT(server.texts(chat), ElementsAre("the beach"));
+}
+
 // An older program knows nothing of the field that holds such a message, and must not take the journal for whole.
 TEST_F(ClientFilesTest, a_journal_tells_older_programs_of_such_messages_as_long_as_there_are_any) {
   const auto has_unreadable = [](const std::vector<std::string>& journal) {

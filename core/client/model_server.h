@@ -266,7 +266,7 @@ struct ModelServer {
       Payload payload;
       payload.ParseFromString(send.payload());
       return fail(session, frame.request_id(), payload.has_files() ? FAILED_PRECONDITION : INVALID_ARGUMENT,
-                  send.outbox_seq() + 1);
+                  row.taken.size() + 1);
     }
     ServerFrame answer;
     answer.set_request_id(frame.request_id());

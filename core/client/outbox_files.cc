@@ -122,7 +122,9 @@ void Outbox::move_up(const ConversationId& conversation, Lane& lane, OutboxSeq f
 // The server does not have them any more. What it refused has taken its number, and nothing behind it has left.
 bool Outbox::bring_again(const ConversationId& conversation, Lane& lane, Entry& entry, const Error& error,
                          MonoTime now) {
-  const bool is_too_soon = entry.first_file_at && now - *entry.first_file_at < kept_at_least;
+  // If later numbers are taken, a copy of this device may have sent the message again, so the refusal is not final.
+  const bool is_copied = error.next_outbox_seq() > entry.number.next().value();
+  const bool is_too_soon = !is_copied && entry.first_file_at && now - *entry.first_file_at < kept_at_least;
   if (entry.files.empty() || is_too_soon) return false;
   const OutboxSeq next = error.next_outbox_seq() == entry.number.value() ? entry.number : entry.number.next();
   Payload payload;
