@@ -93,6 +93,10 @@ updateStrategy: RollingUpdate
 # Whether `helm upgrade` may start a rolling update while a pod is down. The cluster then stops during each restart.
 allowUnreadyUpgrade: false
 
+# For a restore or a recovery: new pods mount their volumes without serving, and `kubectl exec` runs chasqui with the
+# server's settings. Running pods serve until you delete them. Pass it with --set, and keep it out of your values file.
+maintenance: false
+
 # The block cache is a quarter of the memory request, unless `env` sets CHASQUID_STORAGE_BLOCK_CACHE_BYTES.
 resources:
   requests: {cpu: 500m, memory: 1Gi}

@@ -74,7 +74,9 @@ class Pod:
     def start_container(self, container):
         environment = {item["name"]: item["value"] if "value" in item else self.downward_value(container, item["valueFrom"])
                        for item in container["env"]}
-        mounts = [(f"{self.name}/{item['name']}", item["mountPath"], item.get("readOnly")) for item in container["volumeMounts"]]
+        shared = {item["name"]: claim["claimName"] for item in self.spec["volumes"] if (claim := item.get("persistentVolumeClaim"))}
+        mounts = [(shared.get(item["name"], f"{self.name}/{item['name']}"), item["mountPath"], item.get("readOnly"))
+                  for item in container["volumeMounts"]]
         user = "{runAsUser}:{runAsGroup}".format(**self.spec["securityContext"])
         self.prefix = self.sandbox.container(self.sandbox.hosts[self.host], user, environment, mounts)
         self.process = start(self.name, *self.prefix, *container["command"])

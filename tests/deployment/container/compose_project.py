@@ -9,28 +9,26 @@ from pyharness import REPOSITORY
 from sandbox import image_setting, run, start, succeeds, wait_for
 
 
-def render(**variables):
+def render(*options, **variables):
     """Returns the services of the active profiles."""
     rendered = run("env", *map("=".join, variables.items()), "docker-compose", "--env-file", "/dev/null", "--file",
-                   REPOSITORY / "compose.yaml", "config", "--format=json")
+                   REPOSITORY / "compose.yaml", *options, "config", "--format=json")
     return json.loads(rendered.replace("$$", "$"))["services"]
 
 
 class ComposeProject:
-    def __init__(self, sandbox, host):
+    def __init__(self, sandbox, host, *options):
         self.sandbox = sandbox
-        self.services = render(CHASQUI_HOST=host)
+        self.services = render(*options, CHASQUI_HOST=host)
         self.processes, self.prefixes = {}, {}
         proxy = self.services["proxy"]
         proxy["user"], proxy["entrypoint"] = "0:0", []
         proxy["environment"].update(XDG_DATA_HOME="/data", XDG_CONFIG_HOME="/data")
-        shutil.copy("/usr/bin/caddy", sandbox.root / "usr/bin")
         self.proxy_address = sandbox.add_host(host, proxy["networks"]["default"]["ipv4_address"])
 
-    def start(self, name):
+    def container(self, name, address):
+        """Creates the service's volumes, and returns the prefix that runs a command in a container of the service."""
         service = self.services[name]
-        for dependency in service.get("depends_on", []):
-            assert self.processes[dependency].wait(120) == 0, f"{dependency} failed"
         for volume in service["volumes"]:
             if volume["type"] == "volume":
                 pathlib.Path(volume["source"]).mkdir(exist_ok=True)
@@ -41,10 +39,17 @@ class ComposeProject:
             pathlib.Path(f"{name}.cgroup").mkdir(exist_ok=True)
             pathlib.Path(f"{name}.cgroup/memory.max").write_text(service["mem_limit"])
             mounts.append((f"{name}.cgroup", "/sys/fs/cgroup", True))
+        return self.sandbox.container(address, service.get("user", image_setting("USER")), service.get("environment", {}), mounts)
+
+    def start(self, name):
+        service = self.services[name]
+        for dependency in service.get("depends_on", []):
+            assert self.processes[dependency].wait(120) == 0, f"{dependency} failed"
+        if name == "proxy":
+            shutil.copy("/usr/bin/caddy", self.sandbox.root / "usr/bin")
         address = self.proxy_address if name == "proxy" else self.sandbox.add_host(name)
-        user = service.get("user", image_setting("USER"))
         entrypoint = json.loads(image_setting("ENTRYPOINT")) if service["entrypoint"] is None else service["entrypoint"]
-        self.prefixes[name] = self.sandbox.container(address, user, service.get("environment", {}), mounts)
+        self.prefixes[name] = self.container(name, address)
         self.processes[name] = start(name, *self.prefixes[name], *entrypoint, *(service["command"] or []))
 
     def is_healthy(self, name):

@@ -99,7 +99,7 @@ def kubernetes_upgrades(_: str) -> None:
     plane.set_ready(0, False)
     assert "allowUnreadyUpgrade is set" in helm("upgrade", image="localhost/chasqui:3", allowUnreadyUpgrade=True)
     plane.finish_replacement(2)
-    helm("upgrade", replicas=0)  # A recovery starts by stopping a cluster that has lost nodes.
+    helm("upgrade", replicas=0)  # A cluster that has lost nodes can be stopped.
 
 
 @slow_scenario
@@ -122,3 +122,42 @@ def kubernetes_evictions(_: str) -> None:
     plane.finish_replacement(1)
     helm("upgrade", image="localhost/chasqui:2")
     plane.finish_replacement(0)
+
+
+@slow_scenario
+def kubernetes_maintenance(_: str) -> None:
+    """Checks what recovery_scenarios.py and the manual assume about the StatefulSet controller."""
+    plane = install("abc")
+
+    def replace(*ordinals: int) -> list[int]:
+        """Deletes these pods, and returns all pods that are then in maintenance."""
+        for ordinal in ordinals:
+            plane.delete_pod(ordinal)
+        for ordinal in ordinals:
+            plane.set_ready(ordinal, False)
+        assert plane.stopping_pods() == []
+        return [ordinal for ordinal in range(3) if "is in maintenance" in str(plane.call("GET", pod_path(ordinal))["spec"])]
+
+    # Setting the value by mistake and unsetting it restarts nothing.
+    for is_set in (True, False):
+        helm("upgrade", maintenance=is_set)
+        assert plane.stopping_pods() == []
+
+    # One pod enters and leaves maintenance while the others serve.
+    plane.set_ready(0, False)
+    helm("upgrade", maintenance=True)
+    assert plane.stopping_pods() == [] and replace(0) == [0]
+    assert "updateStrategy=OnDelete" in helm("upgrade", fails=True)
+    helm("upgrade", updateStrategy="OnDelete")
+    assert plane.stopping_pods() == [] and replace(0) == []
+    plane.set_ready(0)
+    helm("upgrade")
+    assert plane.stopping_pods() == []
+
+    # After a restore, the rolling update stalls at the first pod, and deleting all pods completes it.
+    helm("upgrade", maintenance=True)
+    assert plane.stopping_pods() == [] and replace(0, 1, 2) == [0, 1, 2]
+    helm("upgrade")
+    plane.finish_replacement(2, is_ready=False)
+    assert replace() == [0, 1]
+    assert replace(0, 1, 2) == []

@@ -5,11 +5,12 @@ import json
 import os
 import pathlib
 import re
-import tempfile
 
 import kubernetes_scenarios  # noqa: F401 (the import registers its scenarios)
 import public_cas
+import recovery_scenarios  # noqa: F401
 from chart import CHART, Pod, Release, helm
+from chat import Chat
 from compose_project import ComposeProject, render
 from pyharness import REPOSITORY, turn
 from pyharness.processes import attach_logs
@@ -17,28 +18,6 @@ from pyharness.scenarios import main, scenario, slow_scenario
 from sandbox import CLIENT_ADDRESS, Sandbox, responds, run, start, succeeds, wait_for
 
 INGRESS = {"host": "chat.example.org", "trustedProxies": [CLIENT_ADDRESS, "10.1.0.0/16"], "ingress": {"enabled": True}}
-
-
-class Chat:
-    """Two users. Each exchange sends a file and checks that every message so far has arrived exactly once."""
-
-    def __init__(self, url, *options, invitation=""):
-        self.url, self.options, self.sent = url, options, []
-        pathlib.Path("password").write_text("correct horse battery staple\n")
-        for user in ("ana", "beto"):
-            self.call(user, url, "register", user, "--password-file", "password", "--invitation", invitation)
-
-    def call(self, user, url, *arguments):
-        return run("chasqui", "--home", user, "--server", url or self.url, "--timeout", 120, *self.options, *arguments)
-
-    def exchange(self, sender_url=None, receiver_url=None):
-        content, downloads = os.urandom(200_000), tempfile.mkdtemp(dir=".")
-        pathlib.Path("file.bin").write_bytes(content)
-        self.sent.append(f"message-{len(self.sent)}")
-        number = self.call("ana", sender_url, "send", "beto", self.sent[-1], "--file", "file.bin").split()[-1]
-        wait_for("the history", lambda: re.findall(r"message-\d+", self.call("beto", receiver_url, "history", "ana")) == self.sent)
-        self.call("beto", receiver_url, "save", "ana", number, "--out", downloads)
-        assert pathlib.Path(downloads, "file.bin").read_bytes() == content
 
 
 def block_cache_bytes(server: str) -> int:
@@ -253,7 +232,13 @@ def helm_values(_):
         assert error in helm("template", fails=True, **values), values
     assert Release(replicas=0).spec["replicas"] == 0
     # After `helm upgrade --reuse-values` from an older chart, the newer keys are absent.
-    assert Release(updateStrategy=None, allowUnreadyUpgrade=None).spec == Release().spec
+    assert Release(updateStrategy=None, allowUnreadyUpgrade=None, maintenance=None).spec == Release().spec
+    assert "/maintenance" in helm("template", fails=True, maintenance="false")
+    maintenance = Release(maintenance=True, env={"PATH": "/opt:/bin"})
+    assert maintenance.notes.startswith("Warning: maintenance is set")
+    assert maintenance.spec["updateStrategy"] == {"type": "OnDelete"}
+    assert maintenance.environment() == Release().environment() | {"PATH": "/tmp/bin:/opt:/bin"}
+    assert [key for key in maintenance.spec["template"]["spec"]["containers"][0] if "Probe" in key] == ["readinessProbe"]
     assert Release(cluster={"initialNodes": 5}, peerCaSecret="own").spec["replicas"] == 5
     assert helm("template", peerCaSecret="own") == helm("template", peerCaSecret="own")
 

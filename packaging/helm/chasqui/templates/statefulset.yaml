@@ -1,6 +1,7 @@
 {{- $name := include "chasqui.name" . -}}
 {{- $turnSecret := include "chasqui.turnSecret" . -}}
-{{- $isRolling := ne (toString .Values.updateStrategy) "OnDelete" -}}
+{{- /* A rolling update into maintenance would stop one pod, and then wait forever for it to become ready. */ -}}
+{{- $isRolling := and (ne (toString .Values.updateStrategy) "OnDelete") (not .Values.maintenance) -}}
 {{- if and .Release.IsUpgrade $isRolling (not .Values.allowUnreadyUpgrade) }}{{ include "chasqui.checkUpgrade" . }}{{ end -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -69,6 +70,9 @@ spec:
             - sh
             - -euc
             - |
+              # Kubernetes may have made the volume's files group-writable, and the server rejects such a key.
+              # An initial pod has this key only if it has joined again after a recovery.
+              [ ! -f /var/lib/chasqui/peer.key ] || chmod 600 /var/lib/chasqui/peer.key
               node=$((${POD_NAME##*-} + 1))
               if [ "$node" -le {{ .Values.cluster.initialNodes }} ]; then
                 cat /ca/tls.crt >/tls/ca.pem
@@ -83,8 +87,6 @@ spec:
                 # Exiting ends every process in this container, so let `chasqui cluster join` finish.
                 sleep 2
               fi
-              # Kubernetes may have made the volume's files group-writable, and the server rejects such a key.
-              chmod 600 /var/lib/chasqui/peer.key
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           volumeMounts:
@@ -116,7 +118,18 @@ spec:
               if [ -z "${CHASQUID_STORAGE_BLOCK_CACHE_BYTES:-}${CHASQUID_STORAGE_BLOCK_CACHE_BYTES_FILE:-}" ]; then
                 export CHASQUID_STORAGE_BLOCK_CACHE_BYTES=$((MEMORY_REQUEST_BYTES / 4))
               fi
+              {{- if .Values.maintenance }}
+              # `kubectl exec` does not see the variables above, so a wrapper that comes first in PATH supplies them.
+              mkdir -p /tmp/bin
+              { echo '#!/bin/sh'; export -p; echo 'exec /usr/bin/chasqui "$@"'; } >/tmp/bin/chasqui
+              chmod 700 /tmp/bin/chasqui
+              /tmp/bin/chasqui --version # fails if the volume is mounted with noexec
+              trap 'exit 0' TERM
+              echo "$POD_NAME is in maintenance and does not serve: run 'helm get notes {{ .Release.Name }}' for the next steps"
+              while :; do sleep 1; done
+              {{- else }}
               exec chasquid
+              {{- end }}
           env:
             - {name: MEMORY_REQUEST_BYTES, valueFrom: {resourceFieldRef: {resource: requests.memory, divisor: "1"}}}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
@@ -127,7 +140,9 @@ spec:
             {{- $_ := set $env "CHASQUID_CALLS_TURN_URLS" .Values.calls.turnUrls }}
             {{- $_ := set $env "CHASQUID_CALLS_TURN_SECRET_FILE" (print "/turn/" (.Values.calls.turnSecret.key | default "turn-secret")) }}
             {{- end }}
-            {{- range $key, $value := mergeOverwrite $env (include "chasqui.accountEnv" . | fromYaml) .Values.env }}
+            {{- $env = mergeOverwrite $env (include "chasqui.accountEnv" . | fromYaml) .Values.env }}
+            {{- if .Values.maintenance }}{{ $_ := set $env "PATH" (print "/tmp/bin:" ($env.PATH | default "/usr/bin:/bin")) }}{{ end }}
+            {{- range $key, $value := $env }}
             {{- /* Without toJson, Helm prints a large number with an exponent. */}}
             - {name: {{ $key | quote }}, value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}}
             {{- end }}
@@ -135,6 +150,8 @@ spec:
             - {name: http, containerPort: 8080}
             - {name: peers, containerPort: 7400}
             - {name: metrics, containerPort: 9464}
+          {{- /* In maintenance, only the readiness probe remains. It fails, which keeps the pod out of the Service. */}}
+          {{- if not .Values.maintenance }}
           # The startup and liveness probes ignore the peers, because a restart cannot restore a lost quorum.
           startupProbe:
             httpGet: {path: /healthz, port: http}
@@ -146,6 +163,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          {{- end }}
           # The success threshold lets a restarted node catch up before an update or an eviction stops the next one.
           readinessProbe:
             httpGet: {path: /readyz/node, port: http}
