@@ -27,6 +27,7 @@ jobs:
           - pairs races
           - lint fuzz
           - package
+          - systemd
           - release dockerfile
           - debian_12
           - debian_13
@@ -34,8 +35,8 @@ jobs:
     timeout-minutes: 355
     runs-on: ubuntu-latest
     container:
-      # Debian 13 with Git. Two steps build old releases of Chasqui, which support only Debian 12.
-      image: buildpack-deps:${{ (matrix.steps == 'released' || matrix.steps == 'package') && 'bookworm' || 'trixie' }}-scm
+      # Debian 13 with Git. The steps that build old releases of Chasqui run on Debian 12.
+      image: buildpack-deps:${{ (matrix.steps == 'released' || matrix.steps == 'package' || matrix.steps == 'systemd') && 'bookworm' || 'trixie' }}-scm
       options: --init --privileged # The tests create namespaces and mounts.
     steps:
       - uses: actions/checkout@v4
