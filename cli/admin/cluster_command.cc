@@ -60,14 +60,6 @@ int make_certificates(const Options& options) {
   return exit_done;
 }
 
-// The processes that have a replica of the cluster map.
-std::vector<std::uint64_t> map_at(const json::object& answer) {
-  std::vector<std::uint64_t> numbers;
-  if (!answer.contains("map_at")) return numbers;
-  for (const json::value& one : answer.at("map_at").as_array()) numbers.push_back(one.to_number<std::uint64_t>());
-  return numbers;
-}
-
 std::string holding(const json::object& status, const json::object& process) {
   if (!process.contains("holds")) return "";
   const std::uint64_t holds = number_at(process, "holds");
@@ -126,7 +118,7 @@ void print_versions(const json::object& status) {
 
 // One line for each process, then how the shards stand.
 void print_status(const json::object& status) {
-  const std::vector<std::uint64_t> with_map = map_at(status);
+  const std::vector<std::uint64_t> with_map = numbers_at(status, "map_at");
   std::size_t up_with_map = 0;
   for (const json::value& one : status.at("processes").as_array()) {
     const json::object& process = one.as_object();
@@ -234,7 +226,7 @@ std::string sentence(const Options& options, const json::object& answer) {
                         " roll back to an older version");
   }
   if (options.who == "rescue") {
-    const std::string nodes = absl::StrJoin(map_at(answer), ", ");
+    const std::string nodes = absl::StrJoin(numbers_at(answer, "map_at"), ", ");
     if (!would)
       return absl::StrCat("nodes ", nodes, " now store the cluster map: drain the lost nodes, or replace their disks");
     return absl::StrCat("the running nodes would store the cluster map instead of nodes ", nodes,

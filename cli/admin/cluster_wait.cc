@@ -55,7 +55,10 @@ class AdminPoller {
         print_notice("waiting: " + reason);
         next_notice = Clock::now() + std::chrono::seconds(5);
       }
-      std::this_thread::sleep_for(std::chrono::milliseconds(500));
+      // In a large cluster, each query makes the node connect to all others, so a long wait asks less often.
+      const Clock::duration left = deadline_ - Clock::now();
+      std::this_thread::sleep_for(std::clamp<Clock::duration>(
+          std::min((timeout_ - left) / 10, left), std::chrono::milliseconds(500), std::chrono::seconds(10)));
     }
   }
 
@@ -107,13 +110,7 @@ bool awaits_first_replicas(const boost::json::object& status) {
          std::ranges::any_of(places->as_array(), [](const auto& holders) { return holders.as_array().size() == 1; });
 }
 
-}  // namespace
-
-bool is_drained(const boost::json::object& status, const boost::json::object& node) {
-  return string_at(node, "standing") == "drains" && number_at(node, "holds") == 0 &&
-         std::ranges::count(numbers_at(status, "map_at"), number_at(node, "process")) == 0;
-}
-
+// Returns the first reason why the cluster is not fully replicated and at rest, or "" if there is none.
 std::string unsettled_reason(const boost::json::object& status) {
   if (std::string reason = unreachable_reason(status); !reason.empty()) return reason;
   if (flag_at(status, "store_damaged") || flag_at(status, "store_rebuilding"))
@@ -128,6 +125,13 @@ std::string unsettled_reason(const boost::json::object& status) {
     return "some shards have one replica, and get more once three nodes run and are not drained";
   if (number_at(status, "incomplete") > 0) return "some shards lack a full set of replicas";
   return "";
+}
+
+}  // namespace
+
+bool is_drained(const boost::json::object& status, const boost::json::object& node) {
+  return string_at(node, "standing") == "drains" && number_at(node, "holds") == 0 &&
+         std::ranges::count(numbers_at(status, "map_at"), number_at(node, "process")) == 0;
 }
 
 absl::StatusOr<boost::json::object> await_settled_cluster(const Options& options) {

@@ -15,10 +15,7 @@ namespace chasqui::cli {
 // `status` is the admin socket's response to `cluster`, and `node` is one of its `processes`.
 [[nodiscard]] bool is_drained(const boost::json::object& status, const boost::json::object& node);
 
-// Returns the first reason why the cluster is not fully replicated and at rest, or "" if there is none.
-[[nodiscard]] std::string unsettled_reason(const boost::json::object& status);
-
-// Returns the status once this node is ready and unsettled_reason() is empty.
+// Returns the status once this node is ready and the cluster is fully replicated and at rest.
 [[nodiscard]] absl::StatusOr<boost::json::object> await_settled_cluster(const Options& options);
 
 // Sends the drain `command`, and returns its response once the node is drained. Returns FailedPrecondition if the drain

@@ -89,6 +89,10 @@ std::string files_folder(ShardId shard) {
   return absl::StrCat("files/", shard.value(), "/");
 }
 
+std::string file_stem(const std::string& part) {
+  return part.substr(0, part.find('.')) + ".";
+}
+
 std::uint64_t leading_number(std::string_view name) {
   constexpr std::uint64_t number_max = UINT64_MAX - 1;
   std::uint64_t number = 0;

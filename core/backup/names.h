@@ -64,6 +64,8 @@ struct SegmentName {
                                      std::uint64_t chunk);
 [[nodiscard]] std::string segments_folder(ShardId shard);
 [[nodiscard]] std::string files_folder(ShardId shard);
+// What the names of all parts of an attachment begin with, given the name or path of one.
+[[nodiscard]] std::string file_stem(const std::string& part);
 
 // Returns 0 unless `name` begins with a number below UINT64_MAX.
 [[nodiscard]] std::uint64_t leading_number(std::string_view name);

@@ -100,7 +100,7 @@ absl::Status Writer::write_snapshot(std::uint64_t backup, const storage::RocksSt
   for (const std::string& path : damaged_paths) {
     if (!path.starts_with(files_folder(shard))) continue;
     const std::string name = path.substr(files_folder(shard).size());
-    const std::string stem = name.substr(0, name.find('.')) + ".";  // a verification names only the first faulty part
+    const std::string stem = file_stem(name);  // a verification names only the first faulty part
     std::erase_if(existing, [&stem](const std::string& part) { return part.starts_with(stem); });
   }
   return write_rows(history_, backup, store, shard, progress_, time_ms,

@@ -23,10 +23,7 @@ class ShortChaos : public testing::Test {
   void isolate(std::size_t place) {
     LinkFault fault;
     fault.is_held = true;
-    for (std::size_t other = 0; other < cluster_.size(); ++other) {
-      proxies_.set(place, other, fault);
-      proxies_.set(other, place, fault);
-    }
+    set_links_of(proxies_, cluster_.size(), place, fault);
     phones_.note(static_cast<std::uint32_t>(place), "cut off from all nodes");
     const auto do_others_lead_all = [&] {
       phones_.run_for(milliseconds(200));

@@ -44,7 +44,7 @@ backup::Result put_snapshot(const Cluster& cluster, const backup::PutSnapshot& p
     const std::optional<backup::Fault> fault = target.read(backup::ReadFile{file}).fault;
     if (!fault) continue;
     // Like Writer::write_snapshot, it rewrites the whole file if any of its parts is named.
-    const std::string stem = fault->path.substr(0, fault->path.find('.') + 1);
+    const std::string stem = backup::file_stem(fault->path);
     const auto is_part = [&stem](const std::string& path) { return path.starts_with(stem); };
     if (!fault->is_missing && std::ranges::none_of(put.damaged_paths, is_part)) continue;
     if (put_file(cluster.faults, put.node.value(), {file, true}, target) == backup::FileState::Unreadable)

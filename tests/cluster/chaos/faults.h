@@ -24,6 +24,14 @@ inline std::vector<Place> with_faulty_disks(std::vector<Place> places) {
   return places;
 }
 
+// Applies `fault` to all links of the node at `place`, in both directions.
+inline void set_links_of(Proxies& proxies, std::size_t nodes, std::size_t place, const LinkFault& fault) {
+  for (std::size_t other = 0; other < nodes; ++other) {
+    proxies.set(place, other, fault);
+    proxies.set(other, place, fault);
+  }
+}
+
 class LinkFaults {
  public:
   LinkFaults(Cluster& cluster, Phones& phones, Chaos& chaos, Proxies& proxies)
@@ -75,12 +83,7 @@ class LinkFaults {
   [[nodiscard]] std::uint32_t number(std::uint32_t from, std::uint32_t to) {
     return static_cast<std::uint32_t>(chaos_.draw(from, to));
   }
-  void for_all_of(std::size_t a, const LinkFault& fault) {
-    for (std::size_t i = 0; i < nodes_; ++i) {
-      proxies_.set(a, i, fault);
-      proxies_.set(i, a, fault);
-    }
-  }
+  void for_all_of(std::size_t a, const LinkFault& fault) { set_links_of(proxies_, nodes_, a, fault); }
   void note(std::size_t place, const std::string& step) { phones_.note(static_cast<std::uint32_t>(place), step); }
   void wait(std::size_t a, const std::string& step) {
     note(a, step);
