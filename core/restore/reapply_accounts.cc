@@ -7,19 +7,30 @@
 #include "core/shard/records.h"
 
 namespace chasqui::restore {
+namespace {
+
+// Without the account, single sign-on would create it again, unsuspended.
+void create_suspended_account(Editor& editor, ShardId shard, UserId user, const state::Account& latest) {
+  // A username never passes from one account to another, so an earlier holder was a reservation that has been released.
+  if (const std::string key = keys::handle(shard, latest.handle()); editor.state().store.get(key)) editor.remove(key);
+  log::AccountChange::Create create;
+  create.set_handle(latest.handle());
+  *create.mutable_security() = latest.security();
+  editor.apply(shard, [&](const shard::ShardView& view, shard::Effects& effects) {
+    effects = shard::create_managed_account(view, user, create);
+  });
+}
+
+}  // namespace
 
 void reapply_account(Editor& editor, const Plan& plan, UserId user, Reapplied& counts) {
   const ShardId shard = shard_of(user, editor.state().shards);
   const auto latest = plan.latest->get<state::Account>(keys::account(shard, user));
+  if (!editor.state().store.get(keys::account(shard, user))) {
+    if (latest && latest->security().is_suspended()) create_suspended_account(editor, shard, user, *latest);
+    return;
+  }
   editor.apply(shard, [&](const shard::ShardView& view, shard::Effects& effects) {
-    if (view.account(user) == nullptr) {
-      if (!latest || !latest->security().is_suspended()) return;
-      log::AccountChange::Create create;  // otherwise single sign-on would create the account again, unsuspended
-      create.set_handle(latest->handle());
-      *create.mutable_security() = latest->security();
-      effects = shard::create_managed_account(view, user, create);
-      return;
-    }
     if (!latest && !plan.skips_deletions) {
       effects = shard::erase_account(view, user, true);
       ++counts.deletions;
