@@ -11,6 +11,7 @@
 #include "cli/args/arguments.h"
 #include "cli/args/completion.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/completed_name.h"
 #include "cli/format/outcome.h"
 
 namespace {
@@ -38,6 +39,8 @@ int run(int argc, const char* const* argv) {
   const auto grammar = chasqui::cli::make_grammar(options);
   int exit_code = 0;
   if (!chasqui::cli::parse_arguments(*grammar, options, argc, argv, exit_code)) return exit_code;
+  if (const absl::Status status = chasqui::cli::confirm_completed_name(options); !status.ok())
+    return chasqui::cli::finish_command(status);
   switch (options.command) {
     case Command::Register:
     case Command::Login: return chasqui::cli::run_account(options);

@@ -13,6 +13,7 @@
 #include "cli/admin/admin_output.h"
 #include "cli/admin/audit_export.h"
 #include "cli/admin/grant_review.h"
+#include "cli/admin/return_choice.h"
 #include "cli/admin/user_import.h"
 #include "cli/args/admin_actions.h"
 #include "cli/args/typed_time.h"
@@ -153,6 +154,11 @@ absl::Status confirm_admin_action(const ApiClient& api, const AdminOptions& admi
     }
   }
   if (admin.is_confirmed) return absl::OkStatus();
+  if (admin.action->chooses_return && is_interactive()) {
+    const auto id = choose_return(api, request.placeholders.at("{user}"), string_at(request.members, "request"));
+    if (id.ok() && !id->empty()) request.members["request"] = *id;
+    return id.status();
+  }
   return require_confirmation(absl::StrReplaceAll(admin.action->question, request.placeholders));
 }
 

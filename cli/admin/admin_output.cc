@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/admin/cluster_status.h"
+#include "cli/admin/return_choice.h"
 #include "cli/format/content_json.h"
 #include "cli/format/grant_text.h"
 #include "cli/format/json_members.h"
@@ -183,6 +184,9 @@ void print_account(const json::object& account, Table& table) {
     add_field(table, "Waiting name:", string_at(waiting, "name"));
     add_field(table, "Waiting userName:", string_at(waiting, "user_name"));
     add_field(table, "Waiting externalId:", string_at(waiting, "external_id"));
+    add_field(table, "Waiting request:", string_at(waiting, "id"));
+    for (const json::object& earlier : objects_at(*scim, "earlier_waiting"))
+      add_field(table, "Earlier request:", string_at(earlier, "id") + " " + describe_return(earlier));
   }
   add_field(table, "Created:", time_cell(account, "created_ms"));
   if (account.contains("password_reset_ms")) {

@@ -56,6 +56,7 @@ struct AdminAction {
   bool needs_socket = false;       // the route is not served over HTTP
   bool needs_bot = false;          // the route accepts people too, but the action must not
   bool reviews_grants = false;     // afterwards, the command lists what {user} or the reported user has issued
+  bool chooses_return = false;     // on a terminal, admin/return_choice.h replaces the question
 
   [[nodiscard]] bool is_paged() const {
     return view == AdminView::Users || view == AdminView::Groups || view == AdminView::Invitations ||

@@ -48,6 +48,7 @@ void add_about(CLI::App& grammar, Options& options) {
       if (about.command != Command::React) said->required();
     }
     if (about.command == Command::Delete) {
+      sub->add_flag("-y,--yes", options.chats.is_confirmed, "Do not ask to confirm a group that was named by a prefix");
       sub->add_flag("--for-me", options.for_me, "Hide the message only for you, on all your devices");
     }
     join_words(*sub, options, about.command);

@@ -35,6 +35,7 @@
 //      session renewals are relayed; process numbers can exceed 4,095; a blob can be only in the object store
 //  16  an event can answer or end a call; nodes relay call signals
 //  17  version 0.3.0; each of its changes has a constant below
+//  18  version 0.4.0; likewise
 #pragma once
 
 #include <cstdint>
@@ -80,6 +81,8 @@ constexpr std::uint32_t reaction_alerts = 17;   // an event that is not a messag
 constexpr std::uint32_t guests = 17;            // an application can be confined, and can manage its users
 constexpr std::uint32_t scim_lifecycle = 17;    // SCIM has groups, and tells a leaver from a successor
 constexpr std::uint32_t degraded_nodes = 17;    // nodes compare their speed, and a slow one hands its shards over
-constexpr std::uint32_t newest = 17;            // that this program applies
+constexpr std::uint32_t deletion_audit = 18;    // the deletion of a group has an audit entry
+constexpr std::uint32_t scim_evictions = 18;    // a SCIM client can remove a member whom it has not listed
+constexpr std::uint32_t newest = 18;            // that this program applies
 
 }  // namespace chasqui::levels

@@ -22,6 +22,7 @@
 #include "core/shard/direct.h"
 #include "core/shard/everyone.h"
 #include "core/shard/group.h"
+#include "core/shard/group_audit.h"
 #include "core/shard/group_change.h"
 #include "core/shard/group_grants.h"
 #include "core/shard/sender_row.h"
@@ -157,6 +158,7 @@ void store_change(const Changer& by, const log::Send& command, client::GroupChan
                   Effects& effects) {
   client::Event event = next_event(by.view, command, header);
   event.set_withdraws_invitation(withdraws_invitation(by, change));
+  if (change.has_delete_group()) audit_group_deletion(by, effects);
   std::vector<UserId> gone;
   state::Group group = carry_out_change(by, change, header, gone, effects);
   if (change.has_set_permissions()) set_everyone_role(by.view.level(), command, group);

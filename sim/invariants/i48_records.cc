@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/digest.h"
 #include "core/base/keys.h"
 #include "core/shard/records.h"
 #include "core/shard/search_words.h"
@@ -69,6 +70,13 @@ void AdminRecords::committed(const LoggedCommand& command, const EntryCommitted&
   if (const auto* send = std::get_if<LoggedSend>(&command); send != nullptr && send->key) {
     const std::string key = shard::record_key(entry.entry.shard.shard, shard::Table::Audit, send->key->id());
     if (model_.records().contains(key)) entries_.insert(send->key->id());
+  }
+  if (const auto* send = std::get_if<LoggedSend>(&command);
+      send != nullptr && send->change && send->change->has_delete_group()) {
+    const std::string id =
+        shard::time_ordered_prefix(entry.entry.time.ms, 0) + shard::big_endian_64(xxh3_64(send->conversation.bytes()));
+    if (model_.records().contains(shard::record_key(entry.entry.shard.shard, shard::Table::Audit, id)))
+      entries_.insert(id);
   }
   if (const auto* account = std::get_if<LoggedAccount>(&command)) {
     note_access_entry(account->access_entry);

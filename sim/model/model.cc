@@ -160,6 +160,7 @@ Model::Answer Model::send_to_group(const LoggedEntry& entry, const LoggedSend& s
   const Seq seq = append(entry, send);
   if (change != nullptr) group.apply(level_, send, entry.time, seq, *change);
   schedule_erasure(entry, send.conversation);
+  if (level_ >= 18 && change != nullptr && change->has_delete_group()) audit_deletion(entry, send);
   return {client::OK, seq, entry.time};
 }
 

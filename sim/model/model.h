@@ -267,6 +267,7 @@ class Model {
   void apply(const LoggedEntry& entry, const LoggedScrub& scrub);
   void apply(const LoggedEntry& entry, const LoggedGroupErasure& erasure);
   void schedule_erasure(const LoggedEntry& entry, const ConversationId& id);
+  void audit_deletion(const LoggedEntry& entry, const LoggedSend& send);
   [[nodiscard]] std::int64_t day_after(const LoggedEntry& entry) const;
   [[nodiscard]] bool lacks_blob(const LoggedSend& send) const;
   void apply(const LoggedEntry& entry, const LoggedGate& gate);

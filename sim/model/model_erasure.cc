@@ -1,5 +1,8 @@
 // client.proto, DeleteGroup: "A day later the group's messages and files are erased, like disappearing messages."
 
+#include "core/base/digest.h"
+#include "core/base/keys.h"
+#include "core/shard/records.h"
 #include "sim/model/model.h"
 
 namespace chasqui::sim {
@@ -13,6 +16,23 @@ void Model::schedule_erasure(const LoggedEntry& entry, const ConversationId& id)
   if (level_ < 8 || last == nullptr || !last->change || !last->change->has_delete_group()) return;
   Conversation& group = conversation_at(id);
   if (group.erase_ms == 0 || group.erase_ms > day_after(entry)) group.erase_ms = day_after(entry);
+}
+
+// The audit log records who has deleted a group, and the group's last title.
+void Model::audit_deletion(const LoggedEntry& entry, const LoggedSend& send) {
+  records::Record record;
+  records::Audit& audit = *record.mutable_audit();
+  for (const Event& event : conversation_at(send.conversation).events) {
+    if (event.change && (event.change->has_create() || event.change->edit().has_title()))
+      audit.set_detail(event.change->create().title() + event.change->edit().title());
+  }
+  audit.set_action("group.delete");
+  audit.set_actor_id(send.sender.value());
+  audit.set_target(send.conversation.hex());
+  audit.set_time_ms(entry.time.ms);
+  const std::string suffix = shard::big_endian_64(xxh3_64(send.conversation.bytes()));
+  records_[keys::record(entry.shard.shard, 'a', shard::time_ordered_prefix(entry.time.ms, 0) + suffix)] =
+      record.SerializeAsString();
 }
 
 void Model::apply(const LoggedEntry& entry, const LoggedScrub& scrub) {

@@ -172,7 +172,20 @@ void set_suspended(State& state, Account& account, bool is_suspended) {
   review_groups(state, account);
 }
 
+api::ScimReturn return_in(const api::ScimAttributes& attributes) {
+  api::ScimReturn shown;
+  shown.set_name(name_in(attributes));
+  shown.set_user_name(attributes.user_name());
+  shown.set_external_id(attributes.external_id());
+  shown.set_id(any_text);
+  return shown;
+}
+
 void erase_account(State& state, Account& account) {
+  for (api::AuditEntry& entry : state.audit) {
+    if (entry.action() == "group.delete" && entry.actor() == account.handle())
+      entry.set_actor("id:" + std::to_string(account.id.value()));
+  }
   account.is_deleted = true;
   set_suspended(state, account, true);
 }

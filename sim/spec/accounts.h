@@ -28,6 +28,7 @@ void authorize(Step& step, api::Access access, bool is_hello);
 [[nodiscard]] std::string handle_for(const State& state, const std::string& username, const std::string& actual);
 Account& add_account(State& state, std::uint64_t id, const std::string& handle, const std::string& name = "");
 [[nodiscard]] std::string name_in(const api::ScimAttributes& attributes);
+[[nodiscard]] api::ScimReturn return_in(const api::ScimAttributes& attributes);
 void set_name(Account& account, const std::string& name);
 void set_suspended(State& state, Account& account, bool is_suspended);
 void erase_account(State& state, Account& account);

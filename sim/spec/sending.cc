@@ -154,6 +154,11 @@ void apply_change(State& state, const Draft& draft, Seq seq) {
     conversation.title = change.create().title() + change.edit().title();
   if (change.has_create() || change.edit().has_description())
     conversation.description = change.create().description() + change.edit().description();
+  if (change.has_delete_group()) {
+    Step(state, nullptr, nullptr).audit("group.delete", draft.conversation.hex(), conversation.title);
+    state.audit.back().set_actor(state.accounts.at(draft.sender).handle());
+    state.audit.back().clear_network();
+  }
   const GroupGrantsModel& grants = state.model.group(draft.conversation)->grants();
   for (auto& [id, user] : state.accounts) {
     if (!grants.is_invited(id)) {

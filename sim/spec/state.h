@@ -98,6 +98,8 @@ struct Scim {
   std::int64_t returned_ms = 0;
   std::optional<api::ScimAttributes> waiting = {};
   bool waits_for_creation = false;
+  std::vector<api::ScimReturn> earlier_waiting = {};  // only meaningful with `waiting`
+  std::set<std::string> requests = {};                // each ScimReturn since the person left
 };
 
 struct ScimGroup {

@@ -131,6 +131,7 @@ inline constexpr std::pair<std::string_view, std::string_view> value_table[] = {
     {".added", "<provisioned>|~<id>"},
     {".removed", "<provisioned>|-"},
     {".refusal", "-|~the path is wrong"},
+    {"ApproveReturnRequest.request", "-|~0123456789abcdef"},
     {"EmailEdit.from", "ROSA@mail.example|other@mail.example"},
     {".terms", "{}|-|-|-|-"},
     {"ScimTerm.value", "<provisioned>|<scim_group>|team"},

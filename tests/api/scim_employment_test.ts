@@ -145,6 +145,21 @@ test('a_new_name_waits_for_approval_even_if_it_arrives_before_the_reactivation',
   assert.deepEqual(pluck(entries, 'action').slice(0, 2), ['scim.approve', 'scim.hold']);
 });
 
+test('an_approval_applies_only_to_the_request_that_was_seen', async () => {
+  const [user] = await newLeaver();
+  const ask = async (givenName: string) => {
+    await isHeld(put(user, { ...named(givenName, 'Vega'), active: true }));
+    return { ...account(user), request: (await admin.call('get_user', account(user))).scim?.waiting?.id ?? '' };
+  };
+  const withdrawn = await ask('Alba');
+  await scim.setActive(user, false);
+  const seen = await ask('Ana');
+  for (const approval of [account(user), withdrawn]) await fails(admin.call('approve_scim_return', approval), 400);
+  await ask('Aida');
+  await admin.call('approve_scim_return', seen);
+  assertHas(await admin.call('get_user', account(user)), { name: 'Ana Vega', is_suspended: false });
+});
+
 test('an_approved_creation_can_be_repeated', async () => {
   const [user, ana] = await newLeaver();
   const renamed = { ...ana, ...named('Ana', 'Vega') };

@@ -134,6 +134,47 @@ test('a_deleted_user_is_removed_and_a_member_who_has_left_stays_out', async () =
   await untilMembers(admin, group, bot, beto);
 });
 
+test('a_refused_request_applies_only_its_removals', async () => {
+  const other = await newGroup();
+  const mistakes = [
+    { op: 'add', path: 'members', value: references(carla, other) },
+    { op: 'add', path: 'members', value: [{ display: 'No value' }] },
+    { op: 'replace', path: 'displayName', value: '' },
+    { op: 'replace', path: 'displayName', value: other.displayName },
+    { op: 'replace', path: 'owner', value: 'ana' },
+    { op: 'move' },
+  ];
+  const group = await newGroup(ana);
+  const requests: [string, object][] = mistakes.map((mistake) => [
+    'PATCH',
+    { Operations: [mistake, { op: 'remove', path: `members[value eq "${beto.id}"]` }] },
+  ]);
+  for (const bad of [{ value: other.id }, {}])
+    requests.push(['PUT', { displayName: 'Renamed', members: [bad, ...references(ana, carla)] }]);
+  for (const [method, body] of requests) {
+    await scim.changeMembers(group, 'add', beto);
+    await assert.rejects(scim.send(method, `/Groups/${group.id}`, body), /only the removals were applied/);
+    await expectMembers(await read(group), ana);
+  }
+  for (const members of ['nobody', [{ id: ana.id }]])
+    await failsAs(scim.send('PUT', `/Groups/${group.id}`, { displayName: 'Renamed', members }), 400, 'invalidValue');
+  await expectMembers(await read(group), ana);
+});
+
+test('an_erased_account_in_the_list_blocks_no_change', async () => {
+  const [group, erased] = [await newGroup(ana), await hire()];
+  await admin.call('delete_user', { user: `id:${erased.id}` });
+  await expectMembers(await scim.changeMembers(group, 'replace', beto, erased), beto);
+});
+
+test('a_removal_by_name_applies_to_a_member_whom_the_client_has_never_listed', async () => {
+  const group = { id: await admin.createGroup(ana, beto) };
+  await admin.call('assign_scim_group', { conversation: group.id, bot: bot.handle, display_name: 'Unlisted' });
+  await scim.changeMembers(group, 'remove', ana, admin);
+  await fails(ana.send(group.id, 'Removed'), 403);
+  await untilMembers(admin, group, admin, beto);
+});
+
 test('an_assigned_group_keeps_its_title_and_its_other_members', async () => {
   const conversation = await admin.createGroup(ana);
   const group = { id: conversation };

@@ -132,6 +132,24 @@ def bots(site: Organization) -> None:
 
 
 @scenario
+def group_deletion(site: Organization) -> None:
+    site.open("beto")
+    groups = {title: site.cli("beto", "group", "create", title, "ana").stdout.strip() for title in ("Sales", "Export", "Legal", "Board")}
+    site.cli("beto", "send", "Sales", "prices")
+    for command in ("group delete Sa", "group leave Sa", "group remove Sa ana", "group role Sa ana owner", "delete Sa 2"):
+        site.on_terminal("beto", *command.split(), prompt='the group "Sales"?', answer=lambda _: "n", code=1)
+    site.cli("ana", "group", "delete", "Sales", code=1)
+    assert site.admin_objects("audit", "--action", "group.delete") == []
+
+    site.on_terminal("beto", "group", "delete", "Sa", prompt='the group "Sales"?', answer=lambda _: "y")
+    site.on_terminal("beto", "group", "delete", "export", prompt="✓", answer=lambda _: "")
+    site.cli("beto", "group", "delete", "Le")
+    assert site.http(f"/v1/groups/{groups['Board']}", site.cli("beto", "token").stdout, method="DELETE")[0] == 200
+    entries = site.admin_objects("audit", "--action", "group.delete", "--actor", "beto")
+    assert [(entry["detail"], entry["target"]) for entry in reversed(entries)] == list(groups.items())
+
+
+@scenario
 def reports(site: Organization) -> None:
     site.open("beto", "carla")
     pathlib.Path("ad.txt").write_text("buy now")

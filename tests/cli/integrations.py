@@ -76,5 +76,23 @@ def scim_groups(site: Organization) -> None:
     assert site.http(path, token)[0] == 404
 
 
+@scenario
+def scim_return_is_chosen(site: Organization) -> None:
+    token, users = open_with_scim_token(site), "/v1/scim/v2/Users"
+    person = {"userName": "ruiz@example.org", "externalId": "1", "displayName": "Beto Ruiz"}
+    path = f"{users}/{json.loads(site.http(users, token, person)[1])['id']}"
+    for change in ({"active": False}, *({"active": True, "displayName": name} for name in ("Beto Vega", "Carla Ruiz"))):
+        site.http(path, token, person | change, "PUT")
+    assert "--request ID" in site.as_admin("user", "approve-return", "ruiz", "--yes", code=1).stderr
+    assert re.search('Earlier request: +[0-9a-f]{16} "Beto Vega"', site.as_admin("user", "show", "ruiz").stdout)
+
+    def approve_after_another_request(_: str) -> str:
+        site.http(path, token, person | {"active": True, "displayName": "Dora Ruiz"}, "PUT")
+        return "y"
+
+    site.on_terminal("ana", "admin", "user", "approve-return", "ruiz", prompt='to "Beto Vega"', answer=approve_after_another_request)
+    assert json.loads(site.http(path, token)[1])["displayName"] == "Beto Vega"
+
+
 if __name__ == "__main__":
     main(organization)

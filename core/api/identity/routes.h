@@ -52,7 +52,7 @@
     "Unlink an account from single sign-on, and revoke its devices")                                                   \
   X(assign_scim, "PUT", "/v1/admin/users/{user}/scim", Admin, AssignScimRequest, Empty, 204,                           \
     "Let a SCIM client manage an existing account")                                                                    \
-  X(approve_scim_return, "POST", "/v1/admin/users/{user}/scim/approve", Admin, UserRequest, Empty, 204,                \
+  X(approve_scim_return, "POST", "/v1/admin/users/{user}/scim/approve", Admin, ApproveReturnRequest, Empty, 204,       \
     "Confirm that a waiting reactivation is for the account's owner")                                                  \
   X(release_scim_name, "POST", "/v1/admin/users/{user}/scim/release", Admin, UserRequest, Empty, 204,                  \
     "Free a deactivated account's userName for a successor")                                                           \

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/accounts/display_names.h"
 #include "core/api/commit.h"
@@ -97,6 +98,8 @@ state::Scim scim_attributes_in(state::Scim scim) {
   scim.clear_returned_ms();
   scim.clear_waiting();
   scim.clear_is_creation();
+  scim.clear_earlier();
+  scim.clear_first_request();
   return scim;
 }
 
@@ -223,6 +226,15 @@ Task<> give_up_scim_change(Call& call) {
   co_await call.fail(client::ABORTED, "other requests keep changing this user: try again");
 }
 
+ScimReturn describe_scim_return(const state::Scim& request) {
+  ScimReturn shown;
+  shown.set_name(scim_person_name(request));
+  shown.set_user_name(request.user_name());
+  shown.set_external_id(request.external_id());
+  shown.set_id(absl::BytesToHexString(secret_hash(shown.SerializeAsString()).substr(0, 8)));
+  return shown;
+}
+
 void describe_scim_assignment(const StoredAccount& account, ScimAssignment& out) {
   const state::Scim& scim = account.row.security().scim();
   out.mutable_bot()->set_id(scim.bot());
@@ -230,9 +242,9 @@ void describe_scim_assignment(const StoredAccount& account, ScimAssignment& out)
   if (!scim.external_id().empty()) out.set_external_id(scim.external_id());
   out.set_is_active(!scim.is_inactive());
   if (!scim.has_waiting()) return;
-  out.mutable_waiting()->set_name(scim_person_name(scim.waiting()));
-  out.mutable_waiting()->set_user_name(scim.waiting().user_name());
-  out.mutable_waiting()->set_external_id(scim.waiting().external_id());
+  *out.mutable_waiting() = describe_scim_return(scim.waiting());
+  for (const state::Scim& request : scim.waiting().earlier())
+    *out.add_earlier_waiting() = describe_scim_return(request);
 }
 
 }  // namespace chasqui::api

@@ -23,6 +23,8 @@ Task<StoredAccount> resolve_scim_client(Call& call, const std::string& name);
 // Only what the client has set.
 [[nodiscard]] state::Scim scim_attributes_in(state::Scim scim);
 [[nodiscard]] std::string scim_person_name(const state::Scim& scim);
+// What an administrator sees of a waiting reactivation. Two requests differ if their IDs do.
+[[nodiscard]] ScimReturn describe_scim_return(const state::Scim& request);
 
 // The hashes under which these values are reserved. A userName ignores the case of ASCII letters.
 [[nodiscard]] std::string user_name_hash(UserId bot, const std::string& user_name);

@@ -1,7 +1,7 @@
 // The job that makes conversations follow their SCIM groups.
 //
 // As with a claim, only a difference from what the job has applied before changes a membership. So a member whom the
-// client has never listed stays, and one who has left stays out.
+// client has never listed stays unless it is evicted, and one who has left stays out.
 #include <algorithm>
 #include <iterator>
 #include <set>
@@ -74,6 +74,7 @@ Task<> follow_scim_members(Call& call, const StoredScimGroup& known, records::Sc
   if (std::ranges::any_of(unsettled, is_reversed))
     co_await call.sleep(2 * static_cast<std::int64_t>(call.limits().deadline_ms_max));
   std::ranges::set_symmetric_difference(wanted, progress.members(), std::inserter(unsettled, unsettled.end()));
+  unsettled.insert(known.group.evicted().begin(), known.group.evicted().end());
   progress.mutable_unsettled()->Assign(unsettled.begin(), unsettled.end());
   progress.mutable_members()->CopyFrom(wanted);
   // First, so that an interrupted change is undone if the client takes it back.
@@ -115,6 +116,10 @@ Task<> follow_scim_group(Call& call, const peer::StateRow& work) {
   if (!known.client()) {
     add_write(finished, shard::scim_group_key(known.id.bytes()), "", &known.stored);
     add_write(finished, scim_progress_key(known.id), "");
+  } else if (!known.group.evicted().empty()) {
+    records::Record settled;
+    (*settled.mutable_scim_group() = known.group).clear_evicted();
+    add_write(finished, shard::scim_group_key(known.id.bytes()), settled.SerializeAsString(), &known.stored);
   }
   co_await try_commit(call, std::move(finished));
 }

@@ -1,17 +1,16 @@
 // The routes of the SCIM resource Group (RFC 7644), and those by which an administrator assigns a group to a client.
 #include <algorithm>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/accounts/display_names.h"
 #include "core/api/groups/scim_group_records.h"
 #include "core/api/handlers.h"
 #include "core/api/identity/scim_accounts.h"
+#include "core/api/identity/scim_removals.h"
 #include "core/base/levels.h"
 #include "core/gateway/group_content.h"
 #include "core/gateway/name_text.h"
@@ -19,15 +18,8 @@
 namespace chasqui::api {
 namespace {
 
-using MemberIds = std::set<std::uint64_t>;
-
 std::string scim_group_name(const std::string& sent) {
   return std::string(gateway::without_blanks_around(sent));
-}
-
-std::uint64_t member_id_in(const std::string& value) {
-  std::uint64_t id = 0;
-  return absl::SimpleAtoi(value, &id) && is_valid(UserId(id)) ? id : 0;
 }
 
 void describe_scim_group(const Call& call, const StoredScimGroup& known, ScimGroup& out) {
@@ -55,7 +47,7 @@ Task<> refuse_scim_member(Call& call, const std::string& value) {
 }
 
 // The conversation also has members whom the client does not list, such as its own bot.
-Task<> check_scim_group_size(Call& call, const StoredScimGroup& known, MemberIds members) {
+Task<> check_scim_group_size(Call& call, const StoredScimGroup& known, ScimMemberIds members) {
   const ManagedGroupRow conversation = co_await read_managed_group(call, known.id);
   if (!conversation.exists()) members.insert(call.caller.id.value());
   for (const state::Member& member : conversation.row.members()) {
@@ -67,24 +59,25 @@ Task<> check_scim_group_size(Call& call, const StoredScimGroup& known, MemberIds
                                      bounds::group_members_max, ": split the group"));
 }
 
-Task<MemberIds> changed_scim_members(Call& call, const StoredScimGroup& known, const ScimGroupChange& change) {
-  const auto& before = known.group.members();
-  MemberIds members;
-  if (!change.replaces_members()) members.insert(before.begin(), before.end());
-  for (const std::string& value : change.removed()) members.erase(member_id_in(value));
+Task<ScimMemberIds> changed_scim_members(Call& call, const StoredScimGroup& known, const ScimGroupChange& change) {
+  ScimMemberIds members = kept_scim_members(known.group, change);
   std::vector<UserId> added;
   for (const std::string& value : change.added()) {
-    const std::uint64_t id = member_id_in(value);
+    const std::uint64_t id = scim_member_id(value);
     if (id == 0) co_await refuse_scim_member(call, value);
-    if (members.insert(id).second && !std::ranges::binary_search(before, id)) added.emplace_back(id);
+    if (members.insert(id).second) added.emplace_back(id);
   }
   if (!added.empty()) co_await check_scim_group_size(call, known, members);
   const std::vector<StoredAccount> accounts = co_await find_accounts(call, added);
   for (std::size_t i = 0; i < added.size(); ++i) {
     const state::Scim& scim = accounts[i].row.security().scim();
-    if (UserId(scim.bot()) != call.caller.id) co_await refuse_scim_member(call, absl::StrCat(added[i].value()));
-    // A provider may still list a leaver whose name was released. That must not block its removals.
-    if (scim.is_deleted()) members.erase(added[i].value());
+    if (UserId(scim.bot()) != call.caller.id) {
+      const std::string tombstone =
+          co_await get_row(call, shard::deleted_key(shard_of(added[i], call.shards()), added[i]));
+      if (accounts[i].id || tombstone.empty()) co_await refuse_scim_member(call, absl::StrCat(added[i].value()));
+    }
+    // A provider may still list someone whose name was released or whose account was erased, because nobody tells it.
+    if (scim.is_deleted() || !accounts[i].id) members.erase(added[i].value());
   }
   co_return members;
 }
@@ -106,15 +99,13 @@ Task<bool> try_change_scim_group(Call& call, const StoredScimGroup& known, const
   if (change.has_external_id()) wanted.set_external_id(change.external_id());
   co_await check_scim_group_name(call, wanted.display_name());
   co_await check_size(call, "externalId", wanted.external_id(), scim_attribute_bytes_max);
-  const MemberIds members = co_await changed_scim_members(call, known, change);
+  const ScimMemberIds members = co_await changed_scim_members(call, known, change);
   wanted.mutable_members()->Assign(members.begin(), members.end());
+  co_await add_scim_evictions(call, known, change, wanted);
   const bool is_stored = co_await try_store_scim_group(
       call, known, wanted, known.stored.empty() ? "scim.group_create" : "scim.group_update");
   if (!is_stored) co_return false;
-  const bool has_followed = co_await await_scim_group(call, known.id);
-  // The client must not take a pending removal for done. A creation removes nobody, and cannot be repeated.
-  if (!has_followed && known.client() && !known.group.is_unclaimed())
-    co_await call.fail(client::UNAVAILABLE, "the change is stored, but is still being applied: repeat the request");
+  co_await await_scim_removals(call, known, wanted);
   const StoredScimGroup current = co_await resolve_scim_group(call, known.id.hex());
   describe_scim_group(call, current, response);
   co_return true;
@@ -126,7 +117,7 @@ bool matches_scim_term(const StoredScimGroup& known, const ScimTerm& term) {
     case ScimTerm::DISPLAY_NAME:
       return absl::EqualsIgnoreCase(known.group.display_name(), scim_group_name(term.value()));
     case ScimTerm::EXTERNAL_ID: return !term.value().empty() && known.group.external_id() == term.value();
-    case ScimTerm::MEMBER: return std::ranges::binary_search(known.group.members(), member_id_in(term.value()));
+    case ScimTerm::MEMBER: return std::ranges::binary_search(known.group.members(), scim_member_id(term.value()));
     case ScimTerm::MANAGER: break;
   }
   return false;
@@ -200,6 +191,8 @@ Task<> create_scim_group(Call& call, const ScimGroupCreateRequest& request, Scim
 }
 
 Task<> patch_scim_group(Call& call, const ScimGroupUpdateRequest& request, ScimGroup& response) {
+  call.recovery = remove_despite_refusal;
+  if (request.has_refusal()) co_await call.invalid(request.refusal());
   for (int round = 0;; ++round) {
     co_await pace_scim_attempt(call, round);
     const StoredScimGroup known = co_await resolve_scim_group(call, request.id());

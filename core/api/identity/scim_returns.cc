@@ -2,8 +2,10 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/groups/scim_group_records.h"
 #include "core/api/handlers.h"
@@ -11,6 +13,7 @@
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/levels.h"
+#include "core/gateway/name_text.h"
 
 namespace chasqui::api {
 namespace {
@@ -41,6 +44,53 @@ bool is_another_person(const state::Scim::Person& one, const state::Scim::Person
   const auto differs = [](std::uint64_t a, std::uint64_t b) { return a != 0 && b != 0 && a != b; };
   return differs(one.name(), other.name()) || differs(one.given_name(), other.given_name()) ||
          differs(one.family_name(), other.family_name()) || one.external_id() != other.external_id();
+}
+
+std::string request_id(const state::Scim& request) {
+  return describe_scim_return(request).id();
+}
+
+// The latest request comes last.
+std::vector<state::Scim> waiting_requests(const state::Scim& stored) {
+  std::vector<state::Scim> requests(stored.waiting().earlier().begin(), stored.waiting().earlier().end());
+  if (stored.has_waiting()) requests.emplace_back(stored.waiting()).clear_earlier();
+  return requests;
+}
+
+void add_waiting_request(const state::Scim& wanted, state::Scim& held) {
+  constexpr std::size_t earlier_max = 3;
+  const std::string id = request_id(wanted);
+  std::vector<state::Scim> earlier = waiting_requests(held);
+  std::erase_if(earlier, [&id](const state::Scim& request) { return request_id(request) == id; });
+  if (earlier.size() > earlier_max) earlier.erase(earlier.begin());
+  const bool is_only_one = earlier.empty() && (held.first_request().empty() || held.first_request() == id);
+  held.set_first_request(is_only_one ? id : "*");
+  *held.mutable_waiting() = scim_attributes_in(wanted);
+  held.mutable_waiting()->set_is_creation(wanted.is_creation());
+  held.mutable_waiting()->mutable_earlier()->Assign(earlier.begin(), earlier.end());
+}
+
+// Without an ID, the administrator may have seen any request since the person left, even a withdrawn one.
+Task<state::Scim> choose_waiting_request(Call& call, const StoredAccount& account,
+                                         const ApproveReturnRequest& approval) {
+  const state::Scim& stored = account.row.security().scim();
+  if (!stored.has_waiting())
+    co_await call.fail(client::FAILED_PRECONDITION,
+                       "no reactivation of this account is waiting: reactivate the person at the provider first");
+  if (!approval.has_request() &&
+      (stored.first_request().empty() || stored.first_request() == request_id(stored.waiting())))
+    co_return stored.waiting();
+  const std::string id(gateway::without_blanks_around(approval.request()));
+  for (const state::Scim& request : waiting_requests(stored)) {
+    if (absl::EqualsIgnoreCase(request_id(request), id)) co_return request;
+  }
+  const std::string message =
+      absl::StrCat(approval.has_request() ? "that request is not waiting"
+                                          : "the provider has sent different requests for this account",
+                   ", so nothing was approved: check them with `chasqui admin user show ", account.row.handle(),
+                   "`, and choose one with --request ID");
+  co_await call.fail(client::FAILED_PRECONDITION, message);
+  co_return state::Scim();
 }
 
 Task<SignOn> read_scim_leaver(Call& call, const std::string& name) {
@@ -85,6 +135,7 @@ state::Scim with_employment(const Call& call, const state::Scim& stored, state::
     return wanted;
   }
   wanted.set_was_never_active(stored.was_never_active());
+  wanted.set_first_request(stored.first_request());
   if (keeps_waiting) *wanted.mutable_waiting() = stored.waiting();
   *wanted.mutable_leaver() = leaver_in(stored);
   if (!stored.is_inactive()) wanted.mutable_leaver()->MergeFrom(person_in(wanted));  // An erased name stays known.
@@ -107,8 +158,7 @@ Task<> hold_scim_return(Call& call, const SignOn& own, const state::Scim& wanted
   state::Scim held = stored;
   held.set_is_inactive(true);
   held = with_employment(call, stored, std::move(held));
-  *held.mutable_waiting() = scim_attributes_in(wanted);
-  held.mutable_waiting()->set_is_creation(wanted.is_creation());
+  add_waiting_request(wanted, held);
   const bool is_held = co_await try_change_scim(call, own, held, "scim.hold", "");
   if (!is_held) co_return;
   const std::string& handle = own.account.row.handle();
@@ -120,14 +170,12 @@ Task<> hold_scim_return(Call& call, const SignOn& own, const state::Scim& wanted
   co_await call.fail(client::ALREADY_EXISTS, message);
 }
 
-Task<> approve_scim_return(Call& call, const UserRequest& request, Empty&) {
+Task<> approve_scim_return(Call& call, const ApproveReturnRequest& request, Empty&) {
   const SignOn seen = co_await read_scim_leaver(call, request.user());
   const state::Scim& stored = seen.account.row.security().scim();
-  if (!stored.has_waiting())
-    co_await call.fail(client::FAILED_PRECONDITION,
-                       "no reactivation of this account is waiting: reactivate the person at the provider first");
-  state::Scim wanted = scim_attributes_in(stored.waiting());
-  wanted.set_is_creation(stored.waiting().is_creation());  // Until the next change, the client may repeat its POST.
+  const state::Scim chosen = co_await choose_waiting_request(call, seen.account, request);
+  state::Scim wanted = scim_attributes_in(chosen);
+  wanted.set_is_creation(chosen.is_creation());  // Until the next change, the client may repeat its POST.
   if (wanted.external_id() != stored.external_id()) co_await link_external_id(call, seen.user, wanted);
   const SignOn own = co_await read_sign_on(call, seen.user);
   if (own.account.row.security().scim().SerializeAsString() != stored.SerializeAsString())

@@ -3,10 +3,12 @@
 // The time and the category select key ranges. The other filters have no index, so a request examines a bounded number
 // of entries and returns a cursor, even if it has found no match yet.
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -39,6 +41,7 @@ constexpr std::string_view audit_actions[] = {"account.delete",
                                               "group.add_failed",
                                               "group.claim",
                                               "group.default",
+                                              "group.delete",
                                               "group.owner",
                                               "group.remove",
                                               "group.remove_failed",
@@ -184,14 +187,32 @@ void describe_audit_entry(const std::string& id, const records::Audit& stored, A
   if (stored.attempts() != 0) entry.set_attempts(stored.attempts());
 }
 
+// Returns the entries of `listing` by their IDs. An actor whose account has been deleted is shown as "id:NUMBER".
+Task<std::map<std::string, records::Audit>> with_actor_names(Call& call, const Listing& listing) {
+  std::map<std::string, records::Audit> entries;
+  std::vector<UserId> actors;
+  for (const auto& [id, value] : listing.rows) {
+    const records::Audit& entry = entries[id] = decode<records::Record>(value).audit();
+    if (entry.actor_id() != 0) actors.emplace_back(entry.actor_id());
+  }
+  if (actors.empty()) co_return entries;
+  const std::vector<StoredAccount> accounts = co_await find_accounts(call, actors);
+  for (auto& [id, entry] : entries) {
+    if (entry.actor_id() == 0) continue;
+    const auto actor = std::ranges::find(accounts, UserId(entry.actor_id()), &StoredAccount::id);
+    entry.set_actor(actor != accounts.end() ? actor->row.handle() : absl::StrCat("id:", entry.actor_id()));
+  }
+  co_return entries;
+}
+
 // Adds the matches among the next `batch` entries from `start` on. Returns where to continue, unless the log has ended.
 Task<std::optional<std::string>> add_audit_batch(Call& call, const ListAuditRequest& request, const AuditFilter& filter,
                                                  const std::string& start, std::uint32_t batch, AuditPage& page) {
   const Listing administration = co_await list_category(call, request, ADMINISTRATION, start, batch);
   Listing access = co_await list_category(call, request, ACCESS, start, batch);
   const Listing both = merge_listings(administration, std::move(access), batch);
-  for (const auto& [id, value] : both.rows) {
-    const records::Audit stored = decode<records::Record>(value).audit();
+  const std::map<std::string, records::Audit> entries = co_await with_actor_names(call, both);
+  for (const auto& [id, stored] : entries) {
     if (!filter.matches(stored)) continue;
     if (std::cmp_equal(page.items_size(), request.limit())) co_return both.section + id;
     describe_audit_entry(id, stored, administration.rows.contains(id) ? ADMINISTRATION : ACCESS, *page.add_items());

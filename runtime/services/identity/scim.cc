@@ -111,6 +111,14 @@ absl::Status read_user_update(bool is_patch, std::string_view body, ScimUpdateRe
   return absl::OkStatus();
 }
 
+// Likewise for a refused request that may remove members.
+absl::Status read_group_update(bool is_patch, std::string_view body, ScimGroupUpdateRequest& request) {
+  absl::Status status = read_group(is_patch, body, *request.mutable_change());
+  if (status.ok() || (!request.change().replaces_members() && request.change().removed().empty())) return status;
+  request.set_refusal(std::string(status.message()));
+  return absl::OkStatus();
+}
+
 }  // namespace
 }  // namespace scim_parser
 
@@ -123,7 +131,7 @@ absl::Status read_scim_request(const Route& route, std::string_view target, std:
   if (auto* update = dynamic_cast<ScimUpdateRequest*>(&message))
     return scim_parser::read_user_update(is_patch, body, *update);
   if (auto* update = dynamic_cast<ScimGroupUpdateRequest*>(&message))
-    return scim_parser::read_group(is_patch, body, *update->mutable_change());
+    return scim_parser::read_group_update(is_patch, body, *update);
   if (auto* creation = dynamic_cast<ScimGroupCreateRequest*>(&message))
     return scim_parser::read_group(false, body, *creation->mutable_change());
   auto* creation = dynamic_cast<ScimCreateRequest*>(&message);

@@ -1,7 +1,9 @@
 // Reduces all operations on a group to one ScimGroupChange.
+#include <algorithm>
 #include <set>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/formats/encoding.h"
@@ -9,6 +11,21 @@
 
 namespace chasqui::api::scim_parser {
 namespace {
+
+// After an error, `ids` still has every member that can be recognized, so that the removals can be applied.
+absl::Status read_member_ids(const json::value& list, std::vector<std::string>& ids) {
+  bool is_valid = true;
+  for (const json::value& item :
+       list.is_array() ? std::span<const json::value>(list.get_array()) : std::span(&list, 1)) {
+    const json::value& value = item.is_object() || !list.is_array() ? member_in_any_case(item, "value") : item;
+    std::string id;
+    if (!read_text("", value, id).ok() || id.empty() || !item.is_object()) is_valid = false;
+    if (value.is_int64()) id = absl::StrCat(value.get_int64());
+    if (!id.empty()) ids.push_back(id);
+  }
+  if (is_valid) return absl::OkStatus();
+  return absl::InvalidArgumentError("each item of members must be an object whose value is a user's id, as a string");
+}
 
 class GroupChanges {
  public:
@@ -51,24 +68,16 @@ class GroupChanges {
   absl::Status change_members(Mode mode, const json::value& value) {
     if (mode == Mode::Replace && value.is_null())
       return absl::InvalidArgumentError("replace needs a value: pass [] to remove all members");
+    std::vector<std::string> ids;
+    absl::Status status = value.is_null() ? absl::OkStatus() : read_member_ids(value, ids);
+    if (!status.ok() && ids.empty()) return status;  // A list that is wholly unreadable must not empty the group.
     if (mode == Mode::Remove ? value.is_null() : mode != Mode::Add) {
       out_.set_replaces_members(true);
       added_.clear();
     }
-    if (value.is_null()) return absl::OkStatus();
-    for (const json::value& item :
-         value.is_array() ? std::span<const json::value>(value.get_array()) : std::span(&value, 1)) {
-      std::string id;
-      if (!read_text("", member_in_any_case(item, "value"), id).ok() || id.empty())
-        return absl::InvalidArgumentError(
-            "each item of members must be an object whose value is a user's id, as a string");
-      if (mode == Mode::Remove) {
-        remove(id);
-      } else {
-        added_.insert(id);
-      }
-    }
-    return absl::OkStatus();
+    if (mode != Mode::Remove) added_.insert(ids.begin(), ids.end());
+    if (mode == Mode::Remove) std::ranges::for_each(ids, std::bind_front(&GroupChanges::remove, this));
+    return status;
   }
 
   void remove(const std::string& id) {

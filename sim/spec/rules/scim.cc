@@ -127,6 +127,10 @@ void hold_return(Step& step, Account& user, const Attributes& wanted, bool is_cr
       (!scim.waiting || !difference(*scim.waiting, wanted).empty() || scim.waits_for_creation != is_creation)) {
     step.audit("scim.hold", user.handle(), scim.attributes.external_id());
     deactivate(step.state, user);
+    const std::string shown = *scim.requests.insert(return_in(wanted).SerializeAsString()).first;
+    scim.waiting ? scim.earlier_waiting.push_back(return_in(*scim.waiting)) : scim.earlier_waiting.clear();
+    std::erase_if(scim.earlier_waiting, [&](const api::ScimReturn& one) { return one.SerializeAsString() == shown; });
+    if (scim.earlier_waiting.size() > 3) scim.earlier_waiting.erase(scim.earlier_waiting.begin());
     scim.waiting = wanted;
     scim.waits_for_creation = is_creation;
     scim.modified_ms = step.state.now_ms;
@@ -257,9 +261,11 @@ void http::delete_scim_user(Step& step, const api::ScimIdRequest& request, api::
   hide_from_client(step, user, "scim.delete", user.scim.attributes.external_id());
 }
 
-void http::approve_scim_return(Step& step, const api::UserRequest& request, api::Empty&) {
+void http::approve_scim_return(Step& step, const api::ApproveReturnRequest& request, api::Empty&) {
   Account& user = scim_leaver(step, request.user());
   step.stop_if(!user.scim.waiting, client::FAILED_PRECONDITION);
+  // No generated ID is that of a request. The tests of the HTTP API approve by ID.
+  step.stop_if(request.has_request() || user.scim.requests.size() > 1, client::FAILED_PRECONDITION);
   const Attributes wanted = user.scim.waiting.value_or(Attributes());
   require_unique(step, user.scim.bot, wanted, &user);
   if (wanted.external_id() != user.scim.attributes.external_id()) {

@@ -37,12 +37,12 @@ ConversationId holder_of_group_name(Step& step, UserId bot, const std::string& n
 
 // Stores `wanted`, unless it changes nothing. A client's bot creates and renames its own groups.
 void store_scim_group(Step& step, const ConversationId& id, ScimGroup wanted, const std::set<UserId>& members,
-                      const char* action) {
+                      const char* action, const std::set<UserId>& evicted = {}) {
   State& state = step.state;
   const bool is_new = !state.conversations.contains(id);
   ScimGroup& scim = state.conversations[id].scim;
   if (difference(wanted.shown, scim.shown).empty() && wanted.is_unclaimed == scim.is_unclaimed &&
-      members == scim.members())
+      members == scim.members() && evicted.empty())
     return;
   const std::string name = wanted.shown.display_name();
   step.audit(action, id.hex(), name);
@@ -56,11 +56,28 @@ void store_scim_group(Step& step, const ConversationId& id, ScimGroup wanted, co
   wanted.shown.set_id(id.hex());
   wanted.shown.set_location(absl::StrCat(base_url, "/v1/scim/v2/Groups/", id.hex()));
   scim = wanted;
+  scim.unsettled.insert(evicted.begin(), evicted.end());
   follow_scim_members(state, id, members);
 }
 
+// A user of the client whom it removes by name leaves the chat, even if it has never listed them.
+std::set<UserId> evicted_by(Step& step, const ConversationId& id, const std::set<UserId>& listed,
+                            const api::ScimGroupChange& change) {
+  std::set<UserId> evicted;
+  for (const auto& [user, account] : step.state.accounts) {
+    const std::string value = absl::StrCat(user.value());
+    const bool is_removed =
+        std::ranges::count(change.removed(), value) > 0 && std::ranges::count(change.added(), value) == 0;
+    if (is_removed && !listed.contains(user) && !account.is_deleted && account.scim.bot == step.caller_id() &&
+        step.state.model.group(id)->is_member(user))
+      evicted.insert(user);
+  }
+  return evicted;
+}
+
 // A default ID stands for a new group.
-void change_scim_group(Step& step, ConversationId id, const api::ScimGroupChange& change, api::ScimGroup& expected) {
+void change_scim_group(Step& step, ConversationId id, const api::ScimGroupChange& change, bool is_update,
+                       api::ScimGroup& expected) {
   const bool is_new = !id.is_group();
   ScimGroup wanted = is_new ? ScimGroup() : step.state.conversations[id].scim;
   wanted.bot = step.caller_id();
@@ -81,20 +98,30 @@ void change_scim_group(Step& step, ConversationId id, const api::ScimGroupChange
   step.refuse_if(std::ranges::any_of(members,
                                      [&](UserId user) {
                                        const Account& account = step.state.accounts.at(user);
-                                       return !wanted.members().contains(user) &&
-                                              (account.is_deleted || account.scim.bot != wanted.bot);
+                                       return !wanted.members().contains(user) && !account.is_deleted &&
+                                              account.scim.bot != wanted.bot;
                                      }),
                  client::INVALID_ARGUMENT);
   // Taking back an unsettled change takes longer than a response may.
   step.assume(std::ranges::all_of(
       wanted.unsettled, [&](UserId user) { return members.contains(user) == wanted.members().contains(user); }));
+  const std::set<UserId> listed = wanted.members();
+  const std::set<UserId> evicted = is_new ? std::set<UserId>() : evicted_by(step, id, listed, change);
+  if (is_update && !step.refusals.empty()) {  // The removals are applied anyway.
+    step.has_side_effect = true;
+    std::erase_if(members, [&](UserId user) { return !listed.contains(user); });
+    if (step.is_real()) {
+      store_scim_group(step, id, step.state.conversations[id].scim, members, "scim.group_update", evicted);
+    }
+  }
   step.accept();
   std::erase_if(members, [&](UserId user) {
-    return step.state.accounts.at(user).scim.is_deleted && !wanted.members().contains(user);
+    const Account& account = step.state.accounts.at(user);
+    return (account.is_deleted || account.scim.is_deleted) && !wanted.members().contains(user);
   });
   if (is_new) id = ConversationId::from_hex(step.actual(expected).id()).value_or(ConversationId());
   require(id.is_group() && step.state.conversations.contains(id) != is_new, "the group has the wrong ID");
-  store_scim_group(step, id, wanted, members, is_new ? "scim.group_create" : "scim.group_update");
+  store_scim_group(step, id, wanted, members, is_new ? "scim.group_create" : "scim.group_update", evicted);
   expected = step.state.conversations[id].scim.shown;
 }
 
@@ -139,11 +166,12 @@ void http::create_scim_group(Step& step, const api::ScimGroupCreateRequest& requ
   const ConversationId assigned =
       holder_of_group_name(step, step.caller_id(), trimmed(request.change().display_name()));
   const bool adopts = assigned.is_group() && step.state.conversations[assigned].scim.is_unclaimed;
-  change_scim_group(step, adopts ? assigned : ConversationId(), request.change(), expected);
+  change_scim_group(step, adopts ? assigned : ConversationId(), request.change(), false, expected);
 }
 
 void http::patch_scim_group(Step& step, const api::ScimGroupUpdateRequest& request, api::ScimGroup& expected) {
-  change_scim_group(step, provisioned_group(step, request.id()), request.change(), expected);
+  step.refuse_if(request.has_refusal(), client::INVALID_ARGUMENT);
+  change_scim_group(step, provisioned_group(step, request.id()), request.change(), true, expected);
 }
 
 void http::replace_scim_group(Step& step, const api::ScimGroupUpdateRequest& request, api::ScimGroup& expected) {

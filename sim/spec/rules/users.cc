@@ -102,9 +102,8 @@ void http::get_user(Step& step, const api::UserRequest& request, api::Account& e
   if (!attributes.user_name().empty()) scim.set_user_name(attributes.user_name());
   if (!attributes.external_id().empty()) scim.set_external_id(attributes.external_id());
   if (!user.scim.waiting) return;
-  scim.mutable_waiting()->set_name(name_in(*user.scim.waiting));
-  scim.mutable_waiting()->set_user_name(user.scim.waiting->user_name());
-  scim.mutable_waiting()->set_external_id(user.scim.waiting->external_id());
+  *scim.mutable_waiting() = return_in(*user.scim.waiting);
+  scim.mutable_earlier_waiting()->Assign(user.scim.earlier_waiting.begin(), user.scim.earlier_waiting.end());
 }
 
 void http::delete_user(Step& step, const api::UserRequest& request, api::Empty&) {

@@ -647,6 +647,7 @@ export interface components {
     };
     ScimAssignment: {
       bot: components['schemas']['User'];
+      earlier_waiting: components['schemas']['ScimReturn'][];
       external_id?: string;
       is_active: boolean;
       user_name?: string;
@@ -693,6 +694,7 @@ export interface components {
     };
     ScimReturn: {
       external_id: string;
+      id?: string;
       name: string;
       user_name: string;
     };
