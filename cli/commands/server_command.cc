@@ -24,7 +24,7 @@ absl::Status check_urls(Options options, const std::vector<std::string>& urls) {
     is_accepted = is_accepted || status.ok();
     if (status.ok()) continue;
     failure = {status.code(), absl::StrCat("the URLs are unchanged, because ", url, " failed: ", status.message())};
-    // A server that rejects the login belongs to another cluster, and a failover to it would end the session.
+    // A server that rejects the login belongs to another cluster.
     if (absl::IsUnauthenticated(status)) return failure;
     print_notice(absl::StrCat("chasqui: warning: could not check ", url, ": ", status.message()));
   }

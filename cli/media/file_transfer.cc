@@ -211,6 +211,7 @@ FileTransfer::Reply FileTransfer::perform(const Call& call) {
   Reply reply{curl::Client().send(request)};
   reply.body = std::move(answer);
   reply.written = std::move(written);
+  if (servers_.doubts_refusal(reply.status, reply.body)) return perform(call);
   // Any node can continue a transfer, because it relays an upload to the node that holds the bytes.
   if (!reply.is_complete() || (reply.status >= 500 && reply.number("chasqui-pending-ms") == 0)) servers_.leave();
   return reply;

@@ -36,6 +36,7 @@
 #include "core/base/random.h"
 #include "core/base/seq_ranges.h"
 #include "core/client/config.h"
+#include "core/client/login_refusals.h"
 #include "core/client/unsent_message.h"
 #include "proto/client.pb.h"
 
@@ -241,8 +242,9 @@ class Client {
   virtual ~Client() = default;
 
   // The transport.
-  virtual void start(Now now, Outputs& out) = 0;  // connect, and stay connected until stop()
-  virtual void stop(Now now, Outputs& out) = 0;   // sends the delayed acknowledgements before it disconnects
+  virtual void start(Now now, Outputs& out) = 0;     // connect, and stay connected until stop()
+  virtual void stop(Now now, Outputs& out) = 0;      // sends the delayed acknowledgements before it disconnects
+  virtual void set_server(ListedServer server) = 0;  // optional, before each connected()
   virtual void connected(Now now, Outputs& out) = 0;
   virtual void disconnected(Now now, Outputs& out) = 0;
   // Likewise, and the server has said when to come again: not before `come_after`.

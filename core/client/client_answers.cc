@@ -274,6 +274,7 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
   absl::StatusOr<SyncRun::Started> started = sync_.on_hello(epoch_, hello.sync(), hello.is_rolled_back());
   if (!started.ok()) return false;
   link_.on_greeted(now);
+  refusals_.clear();
   const std::uint64_t ping_interval_ms = config_.is_quiet ? hello.ping_interval_ms() : 0;
   link_.set_ping_interval(ping_interval_ms);
   // A deferred response arrives with the next Pong at the latest.
@@ -416,6 +417,15 @@ bool ClientImpl::on_error(MonoTime now, const Request& request, const Error& err
   const Duration advised = milliseconds(std::min<std::int64_t>(error.retry_after_ms(), 3'600'000));
   switch (request.asked) {
     case Asked::Hello:
+      if (error.code() == UNAUTHENTICATED && error.device() == 0 &&
+          error.details().reason() == ErrorDetails::UNSPECIFIED) {
+        if (const LoginRefusals::Verdict verdict = refusals_.add(now); verdict != LoginRefusals::Verdict::Believe) {
+          if (verdict == LoginRefusals::Verdict::AskAtOnce) link_.on_refused();
+          lose(now, advised, false, true, out);
+          if (verdict == LoginRefusals::Verdict::AskAtOnce) link_.hurry(now);
+          return true;
+        }
+      }
       if (error.code() == UNAUTHENTICATED) link_.on_refused();
       if (error.code() == UNAUTHENTICATED &&
           (is_token_known(error) || !identity_.on_unauthenticated(DeviceId(error.device())))) {

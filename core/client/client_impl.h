@@ -46,6 +46,7 @@ class ClientImpl final : public Client {
 
   void start(Now now, Outputs& out) override;
   void stop(Now now, Outputs& out) override;
+  void set_server(ListedServer server) override { refusals_.set_server(server); }
   void connected(Now now, Outputs& out) override;
   void disconnected(Now now, Outputs& out) override { turned_away(now, {}, out); }
   void turned_away(Now now, Duration come_after, Outputs& out) override;
@@ -235,6 +236,7 @@ class ClientImpl final : public Client {
   Random random_;
   Journal journal_;
   Link link_;
+  LoginRefusals refusals_;
   Requests requests_;
   Outbox outbox_;
   Inbox inbox_;

@@ -52,6 +52,16 @@ absl::StatusOr<Endpoint> Failover::choose_for_one_attempt() {
   return current();
 }
 
+bool Failover::doubts_refusal(unsigned status, std::string_view body) {
+  if (status != 401 || body.find(R"("reason":)") != std::string_view::npos) return false;
+  refusers_.insert(servers_.index());
+  for (std::size_t i = 0; i < servers_.size(); i++) {
+    servers_.next();
+    if (!refusers_.contains(servers_.index()) && is_ready(current())) return true;
+  }
+  return false;
+}
+
 absl::StatusOr<HttpReply> Failover::call_in_turn(const HttpCall& request) {
   const Duration each = servers_.size() == 1 ? timeout_ : std::min(timeout_, turn_timeout_max);
   absl::StatusOr<HttpReply> reply = http_call(choose(), request, each);
@@ -69,6 +79,8 @@ absl::StatusOr<HttpReply> Failover::call(const HttpCall& request, Repeat repeat)
   }
   absl::StatusOr<HttpReply> reply =
       repeat == Repeat::Safe ? call_in_turn(request) : http_call(current(), request, timeout_);
+  while (reply.ok() && !request.token.empty() && doubts_refusal(reply->status, reply->body))
+    reply = http_call(current(), request, timeout_);
   if (!was_served(reply)) leave();
   return reply;
 }

@@ -6,6 +6,8 @@
 
 #include <atomic>
 #include <cstdint>
+#include <set>
+#include <string_view>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -31,6 +33,9 @@ class Failover {
   [[nodiscard]] absl::StatusOr<Endpoint> choose_for_one_attempt();
   // Reports that current() did not respond, or responded with a 5xx status.
   void leave() { state_ = State::Failed; }
+  // Call it with each response to a request that had a token. A server that does not know the token may belong to
+  // another cluster. Returns true if the request, which had no effect, should be repeated at the new current().
+  [[nodiscard]] bool doubts_refusal(unsigned status, std::string_view body);
   [[nodiscard]] const Endpoint& current() const { return servers_.current(); }  // the latest choice
 
   // Sends a Safe request to each server in turn, until one responds with a status below 500. Sends any other once.
@@ -48,6 +53,7 @@ class Failover {
   Duration timeout_;
   const std::atomic<bool>* is_stopped_;
   State state_ = State::Unchosen;
+  std::set<std::size_t> refusers_;  // the servers that did not know the token
 };
 
 }  // namespace chasqui::net

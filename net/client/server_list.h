@@ -22,6 +22,7 @@ class ServerList {
   [[nodiscard]] const Endpoint& other(std::size_t n) const { return servers_[index_of_other(n)]; }
   void take_other(std::size_t n) { current_ = index_of_other(n); }
   void next() { current_ = (current_ + 1) % servers_.size(); }
+  [[nodiscard]] std::size_t index() const { return current_; }
   [[nodiscard]] std::size_t size() const { return servers_.size(); }
   [[nodiscard]] std::string text() const;  // as it is printed and kept
   void set_ca_file(const std::string& ca_file);

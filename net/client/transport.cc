@@ -43,6 +43,7 @@ void Transport::stop() {
 void Transport::opened() {
   last_error_ = absl::OkStatus();
   client::Outputs out;
+  client_->set_server({static_cast<std::uint32_t>(servers_.index()), static_cast<std::uint32_t>(servers_.size())});
   client_->connected(time(), out);
   carry_out(out);
 }

@@ -35,7 +35,9 @@ class Run {
     switch (call_.what_case()) {
       case Call::kStart: return client_.start(now_, out_), absl::OkStatus();
       case Call::kStop: return client_.stop(now_, out_), absl::OkStatus();
-      case Call::kConnected: return client_.connected(now_, out_), absl::OkStatus();
+      case Call::kConnected:
+        client_.set_server({call_.connected().index(), call_.connected().count()});
+        return client_.connected(now_, out_), absl::OkStatus();
       case Call::kDisconnected:
         return client_.turned_away(now_, milliseconds(call_.disconnected()), out_), absl::OkStatus();
       case Call::kReceived: return client_.received(now_, call_.received(), out_), absl::OkStatus();

@@ -78,6 +78,22 @@ test('requests_succeed_if_no_readiness_can_be_read', options, async () => {
   await transferFile(erik);
 });
 
+test('another_cluster_in_the_list_logs_nobody_out', options, async (context) => {
+  const stranger = await Server.start();
+  const third = await HttpProxy.start(stranger.address);
+  context.after(async () => {
+    third.stop();
+    await stranger.stop();
+  });
+  third.rule = () => 'reset';
+  await (await register('gema', [third.url, second.url])).close();
+  third.clear();
+  const gema = await nodes[1].open('gema');
+  await gema.api.beginTotp(password);
+  await transferFile(gema);
+  assert.notDeepEqual(third.seen('GET /v1/connect'), []);
+});
+
 test('a_single_server_is_not_probed', options, async () => {
   await transferFile(await register('fina', [first.url]));
   assert.deepEqual(first.seen('GET /readyz'), []);

@@ -219,7 +219,7 @@ export class Transport {
       opened: () => {
         this.#trouble = '';
         this.#upgradeCheck.reset();
-        this.tell({ case: 'connected', value: {} });
+        this.tell({ case: 'connected', value: this.servers.position });
       },
       message: (bytes) => {
         // After a pause, the age of a message is unknown until the server has told its time, so it is fetched again.

@@ -1,4 +1,5 @@
-// Chooses the node for each HTTP request. It never moves the WebSocket, and never repeats a request by itself.
+// Chooses the node for each HTTP request. It never moves the WebSocket, and never repeats a request that may have
+// been applied.
 //
 // A node can respond although it cannot serve, for example after its removal. With several servers, a request therefore
 // goes to one whose /readyz/node succeeds. The WebSocket's server comes first, and recently failed ones last.
@@ -12,6 +13,11 @@ const failureLastsMs = 60_000;
 interface ServerList {
   readonly current: string;
   readonly all: readonly string[];
+}
+
+// A server that knows the token gives a reason.
+async function isUnknownToken(response: Response): Promise<boolean> {
+  return response.status === 401 && !(await response.clone().text()).includes('"reason":');
 }
 
 export class Failover {
@@ -52,6 +58,21 @@ export class Failover {
       if (!request.signal?.aborted) this.leave(server);
       throw error;
     }
+  }
+
+  // Like ask(). A server that does not know the token may belong to another cluster, so the others are asked too.
+  async askWithToken(server: string, path: string, request: RequestInit, timeoutMs: number): Promise<Response> {
+    let response = await this.ask(server, path, request, timeoutMs);
+    const refusers = new Set<string>();
+    while (this.#servers.all.length > 1 && (await isUnknownToken(response))) {
+      refusers.add(server);
+      this.leave(server);
+      const other = await this.#firstReady();
+      if (other === undefined || refusers.has(other)) break;
+      server = other;
+      response = await this.ask(server, path, request, timeoutMs);
+    }
+    return response;
   }
 
   leave(server: string): void {

@@ -39,7 +39,12 @@ export async function sendRequest<Result>(
   };
   const init = { method, headers, body: JSON.stringify(body) };
   const attempt = async (server: string): Promise<Result> => {
-    const response = await servers.http.ask(server, target.pathname + target.search, init, responseMsMax);
+    const response = await servers.http[authorization ? 'askWithToken' : 'ask'](
+      server,
+      target.pathname + target.search,
+      init,
+      responseMsMax,
+    );
     if (!response.ok) throw await problemOf(response);
     return (response.status === 204 ? undefined : await jsonOf(server, response)) as Result;
   };

@@ -51,6 +51,9 @@ export class Servers {
   get current(): string {
     return this.all[this.#current] ?? '';
   }
+  get position(): { index: number; count: number } {
+    return { index: this.#current, count: this.all.length };
+  }
   // These from now on; the one in use stays it.
   replace(all: readonly string[]): void {
     const { current } = this;
