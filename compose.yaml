@@ -64,14 +64,17 @@ services:
 
   node1:
     <<: *node
+    hostname: node1 # By this name, the backup recognizes a node that has lost its volume.
     environment: {<<: *settings, CHASQUID_NODE_ID: "1"}
     volumes: ["data1:/var/lib/chasqui", "tls1:/tls:ro", "turn:/turn:ro"]
   node2:
     <<: *node
+    hostname: node2
     environment: {<<: *settings, CHASQUID_NODE_ID: "2"}
     volumes: ["data2:/var/lib/chasqui", "tls2:/tls:ro", "turn:/turn:ro"]
   node3:
     <<: *node
+    hostname: node3
     environment: {<<: *settings, CHASQUID_NODE_ID: "3"}
     volumes: ["data3:/var/lib/chasqui", "tls3:/tls:ro", "turn:/turn:ro"]
 

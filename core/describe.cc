@@ -112,7 +112,7 @@ struct InputLine {
   std::string operator()(const InspectCall& in) const { return absl::StrCat("inspect call=", in.call.value()); }
   std::string operator()(const ConfirmLeadership&) const { return "confirm_leadership"; }
   std::string operator()(const ArchiveProgress& in) const {
-    return absl::StrCat("archive_progress working=", in.is_working ? 1 : 0);
+    return absl::StrCat("archive_progress working=", in.is_working ? 1 : 0, " data=", static_cast<int>(in.data));
   }
   std::string operator()(const ApiCall& in) const {
     return absl::StrCat("api call=", in.call.value(), " operation=", int{in.operation});

@@ -233,10 +233,14 @@ struct TrimLogs {};
 // From the continuous backup: each led shard proves that it has no newer leader. Node::replica_positions() returns the
 // confirmations, usually after one round trip.
 struct ConfirmLeadership {};
+// Whether a process may serve with its data (core/backup/data_check.h).
+enum class DataState : std::uint8_t { Trusted, Checking, Held };
 // From the continuous backup, whenever it changes.
 struct ArchiveProgress {
   std::vector<RaftIndex> archived;  // by shard: the entry behind which the archive continues
   bool is_working = true;           // false: nothing should wait for it
+  DataState data = DataState::Trusted;
+  bool is_binding = false;  // a leader whose log ends before `archived` has lost committed entries
   friend bool operator==(const ArchiveProgress&, const ArchiveProgress&) = default;
 };
 

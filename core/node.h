@@ -52,6 +52,7 @@ struct NodeConfig {
   AccountPolicy accounts = {};
   std::vector<std::string> region_names = {};      // by the region of `members`; empty: they have no names
   bool is_archived = false;                        // its process runs a continuous backup, and steps ArchiveProgress
+  DataState data = DataState::Trusted;             // until the first ArchiveProgress
   std::shared_ptr<meta::MapCache> maps = nullptr;  // to share cluster maps with other nodes; it changes no output
 };
 

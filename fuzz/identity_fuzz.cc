@@ -21,7 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   own.check_invariants();
 
-  identity::BucketClaim bucket({"https://store/bucket/", 1, seconds(20)}, {});
+  identity::BucketClaim bucket({"https://store/bucket/", {1}, seconds(20)}, {});
   const identity::BucketClaim::Found found{identity::parse_claim(bytes), true, absl::StrSplit(bytes, '\n')};
   const auto decision = bucket.decide({{1}, {1'800'000'000'000}}, own.identity(), found, 1);
   const bool writes = decision.claim || !decision.lease.empty() || !decision.removed_leases.empty();

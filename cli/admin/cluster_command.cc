@@ -23,6 +23,7 @@
 #include "cli/format/outcome.h"
 #include "cli/format/printable.h"
 #include "cli/ipc/channel.h"
+#include "core/base/number_list.h"
 #include "core/base/text.h"
 #include "net/peer/cluster_certificates.h"
 #include "net/peer/peer_address.h"
@@ -219,6 +220,13 @@ std::string sentence(const Options& options, const json::object& answer) {
   if (options.who == "invite") return invited(answer);
   if (options.who == "join") return joined(options, answer);
   if (options.who == "confirm-clock") return "the clock is confirmed: content that has expired by it is now erased";
+  if (options.who == "accept-data-loss") {
+    return absl::StrCat("the loss is accepted, and ", number_list("node", numbers_at(answer, "nodes"), 10),
+                        " can serve again. ",
+                        flag_at(answer, "needs_new_destination")
+                            ? "Nothing is backed up until you set a new backup.destination and restart the nodes"
+                            : "The old backups remain, so pass --history to the backup commands");
+  }
   const bool would = options.is_trial;
   if (options.who == "upgrade") {
     return absl::StrCat("all nodes run this version: its new features ",
@@ -255,7 +263,8 @@ std::string sentence(const Options& options, const json::object& answer) {
 
 absl::StatusOr<std::string> line_for(const Options& options) {
   const bool is_asked = options.who == "status" || options.who == "invite" || options.who == "upgrade" ||
-                        options.who == "rescue" || options.who == "verify" || options.who == "confirm-clock";
+                        options.who == "rescue" || options.who == "verify" || options.who == "confirm-clock" ||
+                        options.who == "accept-data-loss";
   const std::size_t numbers = is_asked ? 0 : options.who == "move" ? 3 : 1;
   const absl::Status usage = usage_error(
       numbers == 1   ? absl::StrCat("expected one node ID, 1 or higher: run chasqui cluster ", options.who, " NODE")
@@ -279,8 +288,8 @@ absl::StatusOr<std::string> line_for(const Options& options) {
 
 absl::StatusOr<json::object> act_on_cluster(const Options& options) {
   if (options.is_undone && options.who != "drain") return usage_error("--undo applies only to `chasqui cluster drain`");
-  if (options.is_trial &&
-      (options.who == "invite" || options.who == "join" || options.who == "verify" || options.who == "confirm-clock")) {
+  if (options.is_trial && (options.who == "invite" || options.who == "join" || options.who == "verify" ||
+                           options.who == "confirm-clock" || options.who == "accept-data-loss")) {
     return usage_error("--dry-run applies only to drain, remove, move, replace, upgrade and rescue");
   }
   if (!options.zone.empty() && !is_cluster_name(options.zone)) {

@@ -195,6 +195,13 @@ std::vector<ClusterAction> maintenance_actions() {
        .example = "--data-dir /var/lib/chasqui",
        .operands = {},
        .options = {add_data_dir_option}},
+      {.name = "accept-data-loss",
+       .summary = "Serve again although the backup has data that the nodes lack",
+       .details = "Nodes stop serving if they were emptied or returned to an old copy. This command lets all of them\n"
+                  "continue without the newer accounts and messages. To keep those, restore the backup instead.",
+       .example = "--data-dir /var/lib/chasqui",
+       .operands = {},
+       .options = {add_data_dir_option}},
       {.name = "init-certs",
        .summary = "Create a certificate authority (CA) and a TLS certificate for each node",
        .details = "--cluster, --node and --out are required. Run the command again with the same --out\n"

@@ -224,9 +224,10 @@ TEST(Arguments, revoke_and_end_are_the_same_flag) {
   }
 }
 
-constexpr const char* cluster_action_names[] = {"status",  "invite", "join",    "drain",         "remove",
-                                                "move",    "cell",   "replace", "upgrade",       "advise",
-                                                "recover", "rescue", "verify",  "confirm-clock", "init-certs"};
+constexpr const char* cluster_action_names[] = {"status",    "invite", "join",    "drain",         "remove",
+                                                "move",      "cell",   "replace", "upgrade",       "advise",
+                                                "recover",   "rescue", "verify",  "confirm-clock", "accept-data-loss",
+                                                "init-certs"};
 
 TEST(ClusterArguments, every_action_has_its_own_help_with_an_example) {
   for (const char* action : cluster_action_names) {

@@ -85,6 +85,8 @@ enum class Access : std::uint8_t {
   X(get_stats, "GET", "/v1/admin/node/stats", Operator, Empty, JsonObject, 200, "Get this node's statistics")      \
   X(confirm_clock, "POST", "/v1/admin/node/confirm-clock", Operator, Empty, ClockConfirmation, 200,                \
     "Confirm that this node's clock is right")                                                                     \
+  X(accept_data_loss, "POST", "/v1/admin/cluster/accept-data-loss", Operator, Empty, AcceptedDataLoss, 200,        \
+    "Let the nodes serve although the backup has data that they lack")                                             \
   X(get_backup_info, "GET", "/v1/admin/node/backup", Operator, Empty, NodeBackup, 200,                             \
     "Get this node's backup settings and progress")                                                                \
   X(create_checkpoints, "POST", "/v1/admin/node/checkpoints", Operator, Empty, NodeBackup, 201,                    \

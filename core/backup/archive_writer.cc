@@ -145,8 +145,10 @@ Job ArchiveWriter::put_head() {
     co_return absl::OkStatus();
   }
   *head_.mutable_watermarks() = std::move(heads);
-  head_.set_seat(settings_.seat);
+  head_.set_seat(settings_.seat.current);
+  if (settings_.member) *head_.mutable_member() = *settings_.member;
   head_.set_time_ms(lane_.now().wall.ms);
+  written_ms_ = std::max(written_ms_, head_.time_ms());
   PutObject put{stream_->head_path(), head_.SerializeAsString()};
   ++head_writes_;
   CHASQUI_AWAIT_JOB(put_listing(put));

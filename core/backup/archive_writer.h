@@ -4,6 +4,7 @@
 // writes to its head, and when the head or an index is refused. To readers of any version, that looks like a restart.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -40,6 +41,11 @@ class ArchiveWriter {
   // Announces what was stored, and adds it to the survey.
   Job put_head();
   void set_identity(const std::string& id) { head_.set_identity(id); }
+  void set_last() { head_.set_is_last(true); }
+  // The latest time that this process has put into a head, or 0.
+  [[nodiscard]] std::int64_t written_ms() const { return written_ms_; }
+  // A copy of this process has continued its stream, so the next round begins a new one.
+  void abandon_stream() { head_writes_ = std::max(head_writes_, settings_.head_writes_max); }
   void check_invariants() const;
 
  private:
@@ -64,6 +70,7 @@ class ArchiveWriter {
   // As of the last head that was stored. A new stream continues from these, because no head lists the later bundles.
   std::map<ShardId, Watermark> announced_watermarks_;
   std::map<ShardId, std::uint64_t> announced_highest_;
+  std::int64_t written_ms_ = 0;
   std::uint64_t head_writes_ = 0;  // in this stream, including failed ones
   std::uint64_t failures_ = 0;     // of put_listing(), in a row
 };

@@ -1,7 +1,8 @@
 // The continuous backup of one process, as a state machine without I/O (docs/internals/backup.md).
 //
-// The driver calls request_round() every archive interval, and after ArchiveWanted. After each call of request_round()
-// or finish(), it must:
+// The driver calls request_round() every archive interval, and after ArchiveWanted. With Settings::checks_at_start, it
+// also calls check_data() several times a second while progress() says Checking. After each call of those two or of
+// finish(), it must:
 //   - perform the operation of each lane, if there is one, and pass its result to finish(). The lanes are independent,
 //     so a long snapshot never delays the archive;
 //   - make the logs keep their entries from log_floors() on;
@@ -14,6 +15,7 @@
 #include <memory>
 #include <optional>
 
+#include "core/backup/data_check.h"
 #include "core/backup/history_guard.h"
 #include "core/backup/log_archiver.h"
 #include "core/backup/snapshot_keeper.h"
@@ -34,6 +36,8 @@ struct Report {
   std::uint64_t failures = 0;
   std::uint64_t gaps = 0;
   OtherBackups other_backups = OtherBackups::Unknown;  // until the first round has ended
+  bool awaits_lease = false;         // `archive_error` only says that this node may still run elsewhere
+  std::optional<format::Hold> hold;  // the driver keeps it for Settings::hold
 
   // Those of `point`, after those of this process.
   [[nodiscard]] std::vector<Holdback> holdbacks(MonoTime now) const;
@@ -45,6 +49,8 @@ class Archiver {
 
   // Starts a round, or one more after the current round.
   void request_round(Now now, RoundRequest request);
+  // Compares the logs with the archive if that is due, without writing anything.
+  void check_data(Now now, RoundRequest request);
   [[nodiscard]] std::optional<Operation> take_operation(LaneId id) { return lane(id).take_operation(); }
   void finish(Now now, LaneId id, Result result);
   [[nodiscard]] bool is_archiving() const { return archive_lane_.is_running(); }
@@ -58,14 +64,21 @@ class Archiver {
 
  private:
   [[nodiscard]] Lane& lane(LaneId id) { return id == LaneId::Archive ? archive_lane_ : snapshot_lane_; }
-  void start_round(Now now);
+  [[nodiscard]] bool take_request(Now now, const RoundRequest& request);  // false: its history is not known yet
+  void start(Now now, Job job);
+  Job run_check(RoundRequest request, bool knows_history);
   Job run_round(RoundRequest request);
   Job claim_history();
+  Job compare_logs(bool repeats);
+  void publish_archived(const Inventory& inventory);
+  void publish_data_state();
+  void end_round(Now now);
   void publish(Inventory inventory, std::vector<ReplicaPosition> replicas, WallTime confirmed_time);
   void record_outcome(LaneId id);
 
   const Settings settings_;
   Ownership ownership_{settings_};
+  DataCheck data_{settings_};
   HistoryGuard guard_{settings_, ownership_};
   Survey survey_{{.shards = settings_.shards}};
   LogRetention retention_{settings_};
@@ -75,6 +88,8 @@ class Archiver {
   std::optional<RoundRequest> requested_;
   HistoryEpoch epoch_;
   bool has_compared_ = false;  // the logs with the archive, since another process may last have written as this node
+  bool is_check_running_ = false;  // in the archive lane, instead of a round
+  bool awaits_lease_ = false;      // the current round has ended for that reason
   ArchiveProgress progress_;
   Report report_;
   std::uint64_t version_ = 0;

@@ -26,6 +26,10 @@ absl::Status contradiction_in(ShardId shard) {
                                        "Restore that backup, or set a new backup.destination");
 }
 
+std::uint64_t last_stored(const ShardInventory& shard) {
+  return std::max({shard.end(), shard.archived, shard.early_end()});
+}
+
 // Removes the entries from `index` on.
 void cut(Slice& slice, std::uint64_t index) {
   const auto kept = static_cast<int>(index - slice.range.first);
@@ -52,14 +56,19 @@ std::deque<IndexRange> without(const std::deque<IndexRange>& ranges, const std::
 
 Job LogArchiver::compare(const Inventory& inventory, const std::vector<ReplicaPosition>& replicas, bool repeats) {
   for (const ReplicaPosition& replica : replicas) {
+    if (contradicted_) break;
     const ShardInventory& shard = inventory.shards.at(replica.shard.value());
     // A confirmed leader knows of every entry that was committed before the survey.
-    if (replica.confirmation && replica.committed.value() < std::max({shard.end(), shard.archived, shard.early_end()}))
-      contradiction_.Update(contradiction_in(replica.shard));
-    if (contradiction_.ok() && (repeats || !continued_.contains(replica.shard)))
+    if (replica.confirmation && replica.committed.value() < last_stored(shard)) contradicted_ = replica.shard;
+    if (!contradicted_ && (repeats || !continued_.contains(replica.shard)))
       CHASQUI_AWAIT_JOB(check_continuity(shard, replica));
   }
-  co_return contradiction_;
+  co_return contradicted_ ? contradiction_in(*contradicted_) : absl::OkStatus();
+}
+
+bool LogArchiver::continues(const Inventory& inventory, const ReplicaPosition& replica) const {
+  return continued_.contains(replica.shard) &&
+         replica.applied.value() >= last_stored(inventory.shards.at(replica.shard.value()));
 }
 
 Job LogArchiver::archive(const Inventory& inventory, const std::vector<ReplicaPosition>& replicas,
@@ -121,7 +130,7 @@ Job LogArchiver::check_continuity(const ShardInventory& shard, ReplicaPosition r
       const bool differs =
           got.status.ok() && !got.segment.entries().empty() &&
           got.segment.entries().rbegin()->SerializeAsString() != archived_form(own.entries.front()).SerializeAsString();
-      if (differs) contradiction_.Update(contradiction_in(replica.shard));
+      if (differs) contradicted_ = replica.shard;
     }
   }
   continued_.insert(replica.shard);

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -30,6 +31,9 @@ class LogArchiver {
               const std::set<ShardId>& urgent);
   // Only looks for a contradiction. With `repeats`, it also reads the shards that it has compared before.
   Job compare(const Inventory& inventory, const std::vector<ReplicaPosition>& replicas, bool repeats);
+  [[nodiscard]] std::optional<ShardId> contradicted_shard() const { return contradicted_; }
+  // Whether compare() has found that the replica has all that `inventory` has of its shard.
+  [[nodiscard]] bool continues(const Inventory& inventory, const ReplicaPosition& replica) const;
 
   // Why a snapshot cannot read an attachment, or empty. The next head reports it.
   void set_snapshot_file_error(std::string error) { snapshot_file_error_ = std::move(error); }
@@ -57,7 +61,7 @@ class LogArchiver {
   ArchiveWriter& writer_;
   const LogRetention& retention_;
   std::set<ShardId> continued_;  // their logs have been compared with the archive
-  absl::Status contradiction_;
+  std::optional<ShardId> contradicted_;
   std::map<FileRef, MonoTime> absent_since_;  // files that this node lacked in the last round
   std::map<FileRef, MonoTime> absent_now_;
   // The files whose last finished upload could not read them, after the last round and in this one.

@@ -33,6 +33,8 @@ struct PutHistoryMarker {
 };
 // Durably records on this node's own disk that the destination holds the history.
 struct RememberHistory {};
+// `heads`: the newest of each node in every history of the destination. It needs no selected history.
+struct ReadAllHeads {};
 
 struct ListObjects {  // `names`: sorted, relative to the folder, including those in subfolders
   std::string folder;
@@ -131,7 +133,7 @@ struct PruneBackups {  // removes the backups below `oldest`, and what only they
 
 using Operation = std::variant<OpenHistory, PutHistoryMarker, RememberHistory, ListObjects, GetObjects, PutObject,
                                GetBundleTable, PutBundle, GetSegment, ConfirmReplicas, ReadLog, PutFiles, PutSnapshot,
-                               CheckHistory, RemoveObject, ReadObjects, PruneBackups>;
+                               CheckHistory, RemoveObject, ReadObjects, PruneBackups, ReadAllHeads>;
 
 // Each operation names the members that it sets.
 struct Result {
@@ -149,6 +151,7 @@ struct Result {
   std::vector<FileState> files = {};
   std::string file_error = {};
   std::vector<Reading> readings = {};
+  std::vector<format::StreamHead> heads = {};
 };
 
 using Job = api::Task<absl::Status>;

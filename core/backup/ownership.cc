@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/backup/succession.h"
 
 namespace chasqui::backup {
 
@@ -40,19 +41,16 @@ Job Ownership::check(Lane& lane, const identity::Identity& own, bool was_owned, 
       return bytes.ok() && head.ParseFromString(*bytes) && head.identity() == own.id();
     });
   }
+  claim_token_ = history.claim && identity::is_same_cluster(own, history.claim->owner()) ? history.claim->token() : 0;
   if (absl::Status status = check_history_owner(own, history); !status.ok()) co_return status;
   due_ = identity::next_claim(own, history, settings_.nonce);
   if (!due_ && !own.id().empty()) rounds_until_check_ = rounds_between_checks;
   co_return absl::OkStatus();
 }
 
-absl::Status Ownership::check_writer(Now now, const format::StreamHead* newest) {
-  std::optional<identity::Lease> foreign;
-  if (newest != nullptr && newest->seat() != 0 && newest->seat() != settings_.seat) {
-    const std::int64_t interval_ms = std::clamp<std::int64_t>(newest->watermarks().interval_ms(), 1'500, 86'400'000);
-    foreign = identity::Lease{newest->time_ms(), milliseconds(2 * interval_ms)};
-  }
-  const identity::Presence presence = watch_.observe(now, foreign);
+absl::Status Ownership::check_writer(Now now, const format::StreamHead* foreign) {
+  const identity::Presence presence =
+      watch_.observe(now, foreign != nullptr ? std::optional(lease_of(*foreign)) : std::nullopt);
   if (presence == identity::Presence::Alone) return absl::OkStatus();
   if (presence == identity::Presence::Unknown) {
     return absl::UnavailableError(

@@ -27,9 +27,11 @@ class Ownership {
   // Call it before any write of a round. FailedPrecondition if the selected history is another cluster's. Once the
   // claim has been read back, it is read again only now and then, or if `has_doubt` is set.
   Job check(Lane& lane, const identity::Identity& own, bool was_owned, bool has_doubt);
-  // Fails while another process may be archiving as this node, and permanently once that is certain. `newest` is the
-  // head of this node's latest stream, or null.
-  [[nodiscard]] absl::Status check_writer(Now now, const format::StreamHead* newest);
+  // The token of the claim by which this cluster owned the history at the last check, or 0.
+  [[nodiscard]] std::uint64_t claim_token() const { return claim_token_; }
+  // Unavailable while another process may be archiving as this node, and FailedPrecondition permanently once that is
+  // certain. `foreign` is the head of this node's latest stream if another process has written it, and otherwise null.
+  [[nodiscard]] absl::Status check_writer(Now now, const format::StreamHead* foreign);
   // Writes the claim if check() has found that it is due.
   Job claim(Lane& lane);
 
@@ -38,6 +40,7 @@ class Ownership {
   identity::LeaseWatch watch_;
   std::optional<identity::Claim> due_;
   int rounds_until_check_ = 0;
+  std::uint64_t claim_token_ = 0;
 };
 
 }  // namespace chasqui::backup

@@ -71,7 +71,7 @@ TEST(Ownership, an_exact_copy_writes_nothing_beside_its_original) {
   original.rounds(3);
   TestCluster copy(1, 2);
   copy.logs = original.logs;
-  copy.settings.seat = 2;
+  copy.settings.seat.current = 2;
   copy.start(1);
   for (int round = 0; round < 5; ++round) {
     EXPECT_EQ(intrude(original, copy), 0U);
@@ -81,10 +81,24 @@ TEST(Ownership, an_exact_copy_writes_nothing_beside_its_original) {
   EXPECT_TRUE(absl::IsFailedPrecondition(copy.report(1).archive_error));
 }
 
+TEST(Ownership, a_reboot_waits_only_after_a_crash_and_that_is_no_failure) {
+  for (const bool has_crashed : {false, true}) {
+    TestCluster cluster(1, 2);
+    cluster.rounds(3);
+    cluster.settings.seat = {2, 1, cluster.now.wall.ms - (has_crashed ? 1 : 0)};
+    cluster.start(1);
+    cluster.rounds(1);
+    EXPECT_EQ(cluster.report(1).awaits_lease, has_crashed);
+    EXPECT_EQ(cluster.point().time_ms != cluster.now.wall.ms, has_crashed);
+    EXPECT_EQ(cluster.report(1).failures, 0U);
+    EXPECT_TRUE(cluster.report(1).holdbacks(cluster.now.mono).empty());
+  }
+}
+
 TEST(Ownership, a_moved_server_continues_after_two_intervals) {
   TestCluster cluster(1, 2);
   cluster.rounds(3);
-  cluster.settings.seat = 2;
+  cluster.settings.seat.current = 2;
   cluster.start(1);
   cluster.rounds(2);
   EXPECT_EQ(cluster.point().time_ms, cluster.now.wall.ms);

@@ -9,6 +9,7 @@
 
 #include "core/backup/inventory.h"
 #include "core/base/now.h"
+#include "core/identity/copies.h"
 #include "core/node_watch.h"
 #include "proto/identity.pb.h"
 
@@ -19,7 +20,10 @@ struct Settings {
   std::string cluster;
   ShardCount shards;
   std::uint64_t nonce = 0;  // random for each start
-  std::uint64_t seat = 0;   // differs between copies of the data directory
+  identity::Seat seat;
+  std::optional<format::Member> member;  // for the heads
+  std::optional<format::Hold> hold;      // from an earlier run
+  bool checks_at_start = false;          // the driver calls Archiver::check_data()
 
   FileNamer file_name;
 
@@ -48,6 +52,9 @@ struct RoundRequest {
   // The process has joined, or its disk was replaced, so the cluster may have been backed up before it came.
   bool is_newcomer = false;
   std::optional<identity::Identity> identity = {};  // nullopt until the cluster has admitted the process
+  bool has_all_leaders = false;                     // its core nodes know a leader for every shard
+  bool is_last = false;                             // its core nodes have stopped
+  std::set<std::uint64_t> accepted_losses = {};     // the tokens of the holds that the operator has ended
 };
 
 }  // namespace chasqui::backup

@@ -32,7 +32,7 @@ class TestCluster {
       : logs(shard_count), cells_(ShardCount{shard_count}) {
     settings.cluster = "test";
     settings.file_name = &testing::MemoryDestination::file_name;
-    settings.seat = 1;
+    settings.seat.current = 1;
     identity.set_id(std::string(identity::id_bytes, 'a'));
     settings.shards = {shard_count};
     for (std::uint32_t shard = 0; shard < shard_count; ++shard) leaders.push_back(shard % process_count + 1);
@@ -82,6 +82,11 @@ class TestCluster {
     }
   }
 
+  void check_data(std::uint64_t node) {
+    processes.at(node).archiver->check_data(now, request_of(node));
+    run_lanes(node, processes.at(node));
+  }
+
   [[nodiscard]] Inventory inventory() { return destination.survey({.is_exhaustive = true, .oldest_backup = 1}); }
   [[nodiscard]] RecoveryPoint point() { return recovery_point(inventory(), now.wall); }
   [[nodiscard]] const Report& report(std::uint64_t node) { return processes.at(node).archiver->report(); }
@@ -110,6 +115,7 @@ class TestCluster {
   std::map<std::uint64_t, Process> processes;
   testing::MemoryDestination destination;
   bool is_reachable = true;
+  std::set<std::uint64_t> accepted_losses;
   std::optional<FileState> bucket_state;  // of every upload, while the attachments' bucket fails or hangs
   int verifications = 0;                  // each pass counts
   std::function<void()> before_snapshot;
@@ -137,10 +143,20 @@ class TestCluster {
     return replicas;
   }
 
-  void run_round(std::uint64_t node, Process& process) {
-    RoundRequest request{positions(node), {}, now.wall, false, {}, process.is_newcomer, identity};
+  [[nodiscard]] RoundRequest request_of(std::uint64_t node) const {
+    RoundRequest request{positions(node), {}, now.wall, false, {}, processes.at(node).is_newcomer, identity};
     for (const auto& [member, unused] : processes) request.members.insert(member);
-    process.archiver->request_round(now, std::move(request));
+    request.has_all_leaders = true;
+    request.accepted_losses = accepted_losses;
+    return request;
+  }
+
+  void run_round(std::uint64_t node, Process& process) {
+    process.archiver->request_round(now, request_of(node));
+    run_lanes(node, process);
+  }
+
+  void run_lanes(std::uint64_t node, Process& process) {
     for (const LaneId lane : {LaneId::Archive, LaneId::Snapshots}) {
       while (std::optional<Operation> operation = process.archiver->take_operation(lane))
         process.archiver->finish(now, lane, perform(node, process, *operation));

@@ -55,14 +55,14 @@ BucketClaim::Decision BucketClaim::decide(Now now, const Identity& own, const Fo
   }
 
   const std::vector<LeaseName> leases = parse_leases(found.leases);
-  const auto own_lease = std::ranges::find(leases, settings_.seat, &LeaseName::seat);
+  const auto own_lease = std::ranges::find(leases, settings_.seat.current, &LeaseName::seat);
   if (!term_ && own_lease != leases.end()) term_ = own_lease->term;
   std::optional<Lease> foreign;
   std::uint64_t next_term = 0;
   for (const LeaseName& lease : leases) {
     next_term = std::max(next_term, lease.term + 1);
-    if (lease.seat != settings_.seat &&
-        (!term_ || std::pair(lease.term, lease.seat) < std::pair(*term_, settings_.seat)))
+    if (settings_.seat.is_foreign(lease.seat, lease.time_ms, written_ms_) &&
+        (!term_ || std::pair(lease.term, lease.seat) <= std::pair(*term_, settings_.seat.current)))
       foreign = Lease{lease.time_ms, milliseconds(lease.length_ms)};
   }
   const Presence presence = record_.lost_claim() != 0 ? Presence::Duplicate : watch_.observe(now, foreign);
@@ -76,7 +76,11 @@ BucketClaim::Decision BucketClaim::decide(Now now, const Identity& own, const Fo
   }
 
   if (!term_) term_ = next_term;
-  const LeaseName renewed{*term_, settings_.seat, now.wall.ms,
+  written_ms_ = std::max(written_ms_, now.wall.ms);
+  for (const LeaseName& lease : leases) {  // The clock may have been set back since an earlier run wrote these.
+    if (lease.seat == settings_.seat.current) written_ms_ = std::max(written_ms_, lease.time_ms);
+  }
+  const LeaseName renewed{*term_, settings_.seat.current, now.wall.ms,
                           static_cast<std::uint32_t>(lease_length(settings_.period).ns / 1'000'000)};
   Decision decision{absl::OkStatus(), next_claim(own, storage, random), renewed.text(), found.leases};
   std::erase(decision.removed_leases, decision.lease);

@@ -30,7 +30,7 @@ class BucketClaim {
  public:
   struct Settings {
     std::string url;  // of the folder, ending in a slash
-    std::uint64_t seat = 0;
+    Seat seat;
     Duration period;  // between the driver's checks
   };
   struct Found {
@@ -60,6 +60,7 @@ class BucketClaim {
   BucketRecord record_;
   LeaseWatch watch_;
   std::optional<std::uint64_t> term_;  // of the lease that this process holds
+  std::int64_t written_ms_ = 0;        // the latest time of its own leases
 };
 
 }  // namespace chasqui::identity

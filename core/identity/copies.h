@@ -44,6 +44,21 @@ struct Lease {
   Duration length;
 };
 
+// Tells this data directory's leases from those of a copy.
+struct Seat {
+  std::uint64_t current = 0;  // differs between copies of the directory, and after each boot of the machine
+  // The process that last stopped cleanly here. Its leases are void, so a reboot needs no wait.
+  std::uint64_t released = 0;
+  std::int64_t released_ms = 0;
+
+  // `written_ms` is the latest time that this process has put into a lease, or 0. A later lease with its seat is from a
+  // copy of the running process, such as a snapshot of a virtual machine with its memory.
+  [[nodiscard]] bool is_foreign(std::uint64_t seat, std::int64_t renewed_ms, std::int64_t written_ms) const {
+    if (seat == released && renewed_ms <= released_ms) return false;
+    return seat != current || (written_ms != 0 && renewed_ms > written_ms);
+  }
+};
+
 class LeaseWatch {
  public:
   // Duplicate is final. A lease counts for at most its length after it was first seen, even if a clock is wrong.

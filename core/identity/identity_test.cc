@@ -155,7 +155,7 @@ TEST(PeerRuns, a_restart_is_not_a_duplicate_but_two_live_runs_are) {
 class BucketClaims : public ::testing::Test {
  protected:
   static BucketClaim start(std::uint64_t seat, const BucketRecord& record = {}) {
-    return {{"https://store/bucket/", seat, seconds(20)}, record};
+    return {{"https://store/bucket/", {seat}, seconds(20)}, record};
   }
   void apply(const BucketClaim::Decision& decision) {
     if (decision.claim) found.claim = decision.claim;
@@ -208,6 +208,22 @@ TEST_F(BucketClaims, a_copy_stays_refused_until_the_operator_deletes_the_claim) 
   EXPECT_EQ(check(copy), refused);
   found.claim.reset();
   EXPECT_EQ(check(copy), permitted);
+}
+
+TEST_F(BucketClaims, a_reboot_after_a_clean_stop_does_not_wait) {
+  EXPECT_EQ(check(original), permitted);
+  BucketClaim rebooted({"https://store/bucket/", {2, 9, now.wall.ms}, seconds(20)}, original.record());
+  EXPECT_EQ(check(rebooted), permitted);
+}
+
+TEST_F(BucketClaims, a_copy_of_the_running_process_is_refused) {
+  EXPECT_EQ(check(original), permitted);
+  BucketClaim clone = original;
+  for (const absl::StatusCode expected : {waits, waits, refused}) {
+    pass(20);
+    EXPECT_EQ(check(original), permitted);
+    EXPECT_EQ(check(clone), expected);
+  }
 }
 
 TEST_F(BucketClaims, the_original_wins_against_a_copy_whose_clock_is_ahead) {

@@ -8,10 +8,11 @@ StaleStores::StaleStores(peer::StoreGenerations own, const peer::StoreGeneration
   for (const Generation& generation : kept.stores()) record(generation);
 }
 
-std::optional<NodeId> StaleStores::find_stale(std::uint64_t process, const peer::StoreGenerations& remembered) {
-  if (compared_.contains(process)) return std::nullopt;
+std::optional<NodeId> StaleStores::find_stale(std::uint64_t process, const peer::StoreGenerations& remembered,
+                                              const peer::StoreGenerations& current) {
+  const peer::StoreGenerations& own = compared_.contains(process) ? current : own_;
   for (const Generation& theirs : remembered.stores()) {
-    for (const Generation& ours : own_.stores()) {
+    for (const Generation& ours : own.stores()) {
       const bool is_same_store = ours.node() == theirs.node() && ours.store() == theirs.store();
       if (is_same_store && ours.generation() < theirs.generation()) return NodeId(ours.node());
     }

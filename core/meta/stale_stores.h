@@ -24,8 +24,11 @@ class StaleStores {
   StaleStores(peer::StoreGenerations own, const peer::StoreGenerations& kept);
 
   // Returns the local node whose store is behind what `process` remembers. Call this before reporting any generation
-  // to that process: only its first message is compared, because later ones may reflect the current run.
-  [[nodiscard]] std::optional<NodeId> find_stale(std::uint64_t process, const peer::StoreGenerations& remembered);
+  // to that process: its first message is compared with the generations at start-up. Later ones may reflect this run,
+  // so they are compared with the `current` ones, which go back if a virtual machine returns to a snapshot of its
+  // memory.
+  [[nodiscard]] std::optional<NodeId> find_stale(std::uint64_t process, const peer::StoreGenerations& remembered,
+                                                 const peer::StoreGenerations& current);
 
   // Records a neighbour's report. Returns false if it contains nothing new.
   bool record(const Generation& reported);

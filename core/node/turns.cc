@@ -78,7 +78,7 @@ void Node::Impl::pump(Shard& shard, Now now, Outputs& out) {
   gather(shard, now, out);
   map_changes_.propose(now, shard, out);
   leadership_.hand_over(now, shard, out);
-  if (leadership_.may_propose(shard)) proposals_.propose(shard, now, out);
+  if (leadership_.may_propose(shard) && archive_.may_propose(shard)) proposals_.propose(shard, now, out);
   feed_.read_due(shard, now, out);
   expiry_.read_due(shard, now, out);
   ephemeral_.tell_presence(now, shard, out);

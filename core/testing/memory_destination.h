@@ -26,6 +26,7 @@ class MemoryDestination {
   std::optional<backup::Layout> marker;
   std::map<std::string, Object> objects;
   std::vector<std::string> other_histories;
+  std::vector<backup::format::StreamHead> other_heads;  // of those histories
   std::uint64_t writes = 0;
   std::uint64_t requests = 0;
   std::map<std::string, std::uint64_t> versions;  // how often each path was written
@@ -83,6 +84,8 @@ class MemoryDestination {
         result.names = other_histories;
       }
       result.layout = marker.value_or(backup::Layout::Segments);
+    } else if (std::holds_alternative<backup::ReadAllHeads>(operation)) {
+      result.heads = other_heads;
     } else if (const auto* mark = std::get_if<backup::PutHistoryMarker>(&operation)) {
       marker = mark->layout;
     } else if (const auto* listing = std::get_if<backup::ListObjects>(&operation)) {

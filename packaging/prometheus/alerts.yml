@@ -23,6 +23,14 @@ groups:
           summary: "{{ $labels.instance }} responds to scrapes but reports no metrics"
           action: "A server thread is blocked or overloaded. Check the node's disk, CPU and log, then restart it."
           runbook_url: docs/operating/troubleshooting.md#a-node-is-down
+      - alert: ChasquiNodeNotServing
+        expr: min by (instance) (chasqui_ready) == 0 unless max by (instance) (chasqui_shards_without_leader) > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} is running, but is not ready"
+          action: "Run chasqui cluster status on the node. Its disk may hang, or it may have the wrong data."
+          runbook_url: docs/operating/troubleshooting.md#a-node-is-down
       - alert: ChasquiClusterDown
         expr: count by (job) (chasqui:up) unless on (job) chasqui_ready
         for: 1m

@@ -58,6 +58,24 @@ tests:
       - {eval_time: 5m, alertname: ChasquiNodeDown, exp_alerts: []}
       - {eval_time: 5m, alertname: ChasquiClusterDown, exp_alerts: []}
 
+  - name: an unready node is reported unless a missing leader explains it
+    interval: 1m
+    input_series:
+      - {series: 'chasqui_ready{job="chasqui",instance="a",node="1"}', values: "0x20"}
+      - {series: 'chasqui_shards_without_leader{job="chasqui",instance="a",node="1"}', values: "0x20"}
+      - {series: 'chasqui_ready{job="chasqui",instance="b",node="2"}', values: "0x20"}
+      - {series: 'chasqui_shards_without_leader{job="chasqui",instance="b",node="2"}', values: "3x20"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: ChasquiNodeNotServing, exp_alerts: []}
+      - eval_time: 3m
+        alertname: ChasquiNodeNotServing
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a}
+            exp_annotations:
+              summary: "a is running, but is not ready"
+              action: "Run chasqui cluster status on the node. Its disk may hang, or it may have the wrong data."
+              runbook_url: docs/operating/troubleshooting.md#a-node-is-down
+
   - name: every node is down or hung
     interval: 1m
     input_series:

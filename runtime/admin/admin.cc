@@ -119,7 +119,7 @@ class AdminConnection : public std::enable_shared_from_this<AdminConnection> {
       out_ +=
           "error the commands are: provision N PREFIX, stats, why CONVERSATION [SEQ], cluster, "
           "replace N [dry-run], invite, drain N, undrain N, remove N, move SHARD FROM TO, upgrade, rescue, verify, "
-          "verify-status, confirm-clock, api METHOD TARGET [JSON]\n";
+          "verify-status, confirm-clock, accept-data-loss, api METHOD TARGET [JSON]\n";
     }
     write();
     read();

@@ -22,7 +22,7 @@ struct TextCommandRow {
   std::array<const char*, 3> numbers{};  // the request's fields for the operands, in their order; the rest is null
 };
 
-constexpr std::array<TextCommandRow, 18> text_command_rows{{
+constexpr std::array<TextCommandRow, 19> text_command_rows{{
     {"stats", api::Operation::get_stats},
     {"cluster", api::Operation::get_cluster},
     {"invite", api::Operation::invite_node},
@@ -39,6 +39,7 @@ constexpr std::array<TextCommandRow, 18> text_command_rows{{
     {"verify", api::Operation::start_verification},
     {"verify-status", api::Operation::get_verification},
     {"confirm-clock", api::Operation::confirm_clock},
+    {"accept-data-loss", api::Operation::accept_data_loss},
     {"backup-info", api::Operation::get_backup_info},
     {"checkpoint", api::Operation::create_checkpoints},
 }};

@@ -1,6 +1,6 @@
 // The released text commands for cluster operations, as an adapter over the routes in core/api/routes.h.
 //
-//   stats | cluster | verify | verify-status | confirm-clock | backup-info | checkpoint
+//   stats | cluster | verify | verify-status | confirm-clock | accept-data-loss | backup-info | checkpoint
 //   invite [address=HOST:PORT] [zone=NAME]
 //   drain N | undrain N | remove N | replace N | move SHARD FROM TO | upgrade | rescue, each with an optional "dry-run"
 //

@@ -8,9 +8,9 @@
 #include "core/base/text.h"
 #include "net/clock.h"
 #include "runtime/backup/holdback_text.h"
+#include "runtime/backup/members.h"
 #include "runtime/base/background_priority.h"
 #include "runtime/base/logging.h"
-#include "runtime/cluster/identity_file.h"
 
 namespace chasqui::backup {
 namespace {
@@ -29,7 +29,10 @@ Settings settings_of(const Config& config, std::uint64_t process, const Server& 
   settings.snapshot_interval = seconds(static_cast<std::int64_t>(config.backup_snapshot_interval_h) * 3'600);
   settings.verify_interval = {240 * settings.archive_interval.ns};  // an hour by default
   settings.keep_ms = static_cast<std::int64_t>(config.backup_keep_days) * 86'400'000;
-  settings.seat = seat_of(config.data_dir);
+  settings.seat = server.seat;
+  settings.member = describe_member(config);
+  settings.hold = server.hold;
+  settings.checks_at_start = true;
   settings.expected_history = binding.history();
   settings.is_destination_changed = binding.is_changed();
   settings.file_name = std::move(file_name);
@@ -46,7 +49,8 @@ ContinuousBackup::ContinuousBackup(const Config& config, Repository root, std::u
       operations_(config_, std::move(root), server_, binding),
       pace_(seconds(static_cast<std::int64_t>(config.backup_archive_interval_s))),
       archiver_(settings_of(config, process, server_, binding, operations_.file_namer())),
-      floors_(archiver_.log_floors()) {
+      floors_(archiver_.log_floors()),
+      report_(archiver_.report()) {
   for (const auto& [node, store] : server_.stores)
     store->log().retain_from(floors_, map_shard_of(store->format().shards));
   (void)snapshot_lane_.submit(&use_background_priority);
@@ -65,13 +69,30 @@ void ContinuousBackup::request_round(RoundRequest request) {
   if (!std::exchange(request_, std::move(request))) (void)archiver_thread_.submit([this] { take_request(); });
 }
 
+void ContinuousBackup::check_data(RoundRequest request) {
+  const std::lock_guard lock(mutex_);
+  if (is_check_queued_) return;
+  is_check_queued_ = archiver_thread_.submit([this, request = std::move(request)] {
+    archiver_.check_data(now(), request);
+    follow_archiver();
+    const std::lock_guard done(mutex_);
+    is_check_queued_ = false;
+  });
+}
+
+std::optional<format::Hold> ContinuousBackup::hold() const {
+  const std::lock_guard lock(mutex_);
+  return report_.hold;
+}
+
 bool ContinuousBackup::wants_extra_round() {
   const bool is_wanted = pace_.wants_extra_round(mono_now(), report().point.holdbacks);
   const std::lock_guard lock(mutex_);
-  return is_wanted && !is_archiving_;
+  return (is_wanted || report_.awaits_lease) && !is_archiving_;
 }
 
 void ContinuousBackup::finish(RoundRequest request) {
+  request.is_last = true;
   for (const ReplicaPosition& replica : request.replicas) request.urgent.insert(replica.shard);
   operations_.set_final_replicas(request.replicas);
   request_round(std::move(request));
@@ -111,10 +132,12 @@ void ContinuousBackup::follow_archiver() {
       for (const auto& [node, store] : server_.stores)
         store->log().retain_from(floors_, map_shard_of(store->format().shards));
     }
-    if (progress_ != archiver_.progress()) server_.set_progress(progress_.emplace(archiver_.progress()));
     log_report(archiver_.report());
-    const std::lock_guard lock(mutex_);
-    report_ = archiver_.report();
+    {
+      const std::lock_guard lock(mutex_);
+      report_ = archiver_.report();
+    }
+    if (progress_ != archiver_.progress()) server_.set_progress(progress_.emplace(archiver_.progress()));
   }
   const std::lock_guard lock(mutex_);
   is_archiving_ = archiver_.is_archiving();
@@ -123,6 +146,10 @@ void ContinuousBackup::follow_archiver() {
 
 void ContinuousBackup::log_report(const Report& report) {
   using logging::Level;
+  if (report.hold) {  // It has its own warning.
+    logged_failures_ = report.failures;
+    return;
+  }
   const MonoTime time = mono_now();
   const bool is_of_archive = !report.archive_error.ok();
   const absl::Status& error = is_of_archive ? report.archive_error : report.snapshot_error;
@@ -198,7 +225,7 @@ void ContinuousBackup::add_stats(boost::json::object& stats) const {
   stats["backup"] = describe();
   stats["backup_recovery_point_ms"] = current.point.time_ms.value_or(0);
   stats["backup_archive_age_ms"] = age_ms(current);
-  if (current.has_surveyed || !current.archive_error.ok())
+  if (current.has_surveyed || (!current.archive_error.ok() && !current.awaits_lease))
     stats["backup_age_ms"] = std::max<std::int64_t>(now().wall.ms - current.newest_backup_ms, 0);
   stats["backup_interval_ms"] = config_.backup_snapshot_interval_h * 3'600'000;
   stats["backup_bytes"] = operations_.bytes();

@@ -24,6 +24,8 @@ class ContinuousBackup {
   ContinuousBackup& operator=(const ContinuousBackup&) = delete;
 
   void request_round(RoundRequest request);
+  void check_data(RoundRequest request);
+  [[nodiscard]] std::optional<format::Hold> hold() const;
   // Call it at intervals of between_checks(), always on the same thread.
   [[nodiscard]] bool wants_extra_round();
   [[nodiscard]] Duration between_checks() const { return pace_.between_checks(); }
@@ -65,12 +67,13 @@ class ContinuousBackup {
   mutable std::mutex mutex_;  // for the members below
   std::condition_variable idle_;
   std::optional<RoundRequest> request_;
+  bool is_check_queued_ = false;
   bool is_archiving_ = false;
   Report report_;
 
   Worker archive_lane_{1, 1};
   Worker snapshot_lane_{1, 2};
-  Worker archiver_thread_{1, 4};  // one request and one result of each lane can wait
+  Worker archiver_thread_{1, 5};  // one request, one check and one result of each lane can wait
 };
 
 }  // namespace chasqui::backup

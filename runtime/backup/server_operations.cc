@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/backup/binding.h"
 #include "runtime/backup/catalog.h"
+#include "runtime/backup/members.h"
 #include "runtime/backup/object_operations.h"
 #include "runtime/backup/verifier.h"
 #include "runtime/backup/writer.h"
@@ -46,6 +47,10 @@ Result ServerOperations::dispatch(Operation operation) {
   if (const auto* put = std::get_if<PutHistoryMarker>(&operation))
     return {root_.put_history_marker(history_name(), put->layout)};
   if (std::holds_alternative<RememberHistory>(operation)) return {remember_history()};
+  if (std::holds_alternative<ReadAllHeads>(operation)) {
+    auto heads = read_all_heads(root_);
+    return heads.ok() ? Result{.status = absl::OkStatus(), .heads = *std::move(heads)} : Result{heads.status()};
+  }
   if (std::holds_alternative<ConfirmReplicas>(operation)) return confirm_replicas();
   if (const auto* read = std::get_if<ReadLog>(&operation)) return read_log(*read);
   if (const auto* put = std::get_if<PutFiles>(&operation)) return put_files(*put);

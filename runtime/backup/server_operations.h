@@ -23,6 +23,8 @@ struct Server {
   using Replicas = std::vector<ReplicaPosition>;
   std::map<NodeId, storage::NodeStore*> stores;
   const FileStore* files = nullptr;
+  identity::Seat seat;
+  std::optional<format::Hold> hold;  // from an earlier run
   // Calls `done` with the positions of all replicas, unless the process stops. With `confirms`, it first steps
   // ConfirmLeadership. Any thread.
   std::function<void(bool confirms, std::function<void(Replicas)> done)> read_replicas;

@@ -6,12 +6,21 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/digest.h"
+#include "net/clock.h"
 #include "net/peer/checked_message.h"
+#include "runtime/backup/members.h"
 #include "runtime/base/status_macros.h"
 #include "storage/durable_file.h"
 #include "storage/format.h"
 
 namespace chasqui {
+namespace {
+
+std::uint64_t place_hash(const std::string& data_dir) {
+  return xxh3_64(backup::place_of_directory(data_dir).SerializeAsString());
+}
+
+}  // namespace
 
 absl::StatusOr<identity::Record> read_identity(const std::string& data_dir) {
   const std::string path = data_dir + "/IDENTITY";
@@ -33,13 +42,25 @@ absl::Status write_rebuilt_identity(const std::string& data_dir, ProcessId proce
   return write_identity(data_dir, record);
 }
 
-std::uint64_t seat_of(const std::string& data_dir) {
+identity::Seat seat_of(const std::string& data_dir) {
   std::string boot;
   std::ifstream("/proc/sys/kernel/random/boot_id") >> boot;
   struct stat info{};
-  // A random seat is safe. It only makes each start wait for the leases of the previous one.
+  // A random seat is safe. It only makes a start after a crash wait for the earlier leases.
   if (boot.empty() || ::stat(data_dir.c_str(), &info) != 0) boot = storage::random_store_id();
-  return xxh3_64(absl::StrCat(boot, " ", info.st_dev, " ", info.st_ino)) | 1;
+  const std::uint64_t current = xxh3_64(absl::StrCat(boot, " ", info.st_dev, " ", info.st_ino)) | 1;
+  identity::Stop stop;
+  const bool has_stopped = parse_with_checksum(storage::read_file(data_dir + "/STOPPED", 256).value_or(""), stop);
+  if (!has_stopped || stop.place() != place_hash(data_dir)) return {current};
+  return {current, stop.seat(), stop.time_ms()};
+}
+
+absl::Status release_seat(const std::string& data_dir, const identity::Seat& seat) {
+  identity::Stop stop;
+  stop.set_seat(seat.current);
+  stop.set_time_ms(now().wall.ms);
+  stop.set_place(place_hash(data_dir));
+  return storage::write_file(data_dir, "STOPPED", with_checksum(stop));
 }
 
 }  // namespace chasqui

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "core/identity/copies.h"
 #include "core/identity/identity.h"
 
 namespace chasqui {
@@ -12,11 +13,12 @@ namespace chasqui {
 // NotFound if there is no such file, and DataLoss if it is damaged.
 [[nodiscard]] absl::StatusOr<identity::Record> read_identity(const std::string& data_dir);
 [[nodiscard]] absl::Status write_identity(const std::string& data_dir, const identity::Record& record);
-// For a data directory that a restore or a recovery has built. Its first store must exist.
+// For a data directory with new stores. Its first store must have its FORMAT.
 [[nodiscard]] absl::Status write_rebuilt_identity(const std::string& data_dir, ProcessId process,
                                                   identity::Record record);
 
-// A number other than 0 that differs for each copy of the directory, and after each boot of the machine.
-[[nodiscard]] std::uint64_t seat_of(const std::string& data_dir);
+[[nodiscard]] identity::Seat seat_of(const std::string& data_dir);
+// Records in the file STOPPED that the process in `seat` renews no more leases.
+[[nodiscard]] absl::Status release_seat(const std::string& data_dir, const identity::Seat& seat);
 
 }  // namespace chasqui

@@ -13,6 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/identity/agreement.h"
+#include "core/identity/copies.h"
 
 namespace chasqui {
 
@@ -25,7 +26,7 @@ class OwnIdentity {
   // The identity to show to the backup destination and the object store. nullopt until the cluster has admitted it.
   [[nodiscard]] std::optional<identity::Identity> for_storage() const;
   [[nodiscard]] bool is_gathering(const std::set<ProcessId>& others) const;
-  [[nodiscard]] std::uint64_t seat() const { return seat_; }
+  [[nodiscard]] const identity::Seat& seat() const { return seat_; }
   // Applies `change`, and returns whether the identity differs afterwards. After an error, nothing has changed.
   [[nodiscard]] absl::StatusOr<bool> update(const std::function<void(identity::Agreement&)>& change);
 
@@ -38,7 +39,7 @@ class OwnIdentity {
 
  private:
   const std::string data_dir_;
-  const std::uint64_t seat_;
+  const identity::Seat seat_;
   mutable std::mutex mutex_;
   identity::Agreement agreement_;
   identity::BucketRecord bucket_;

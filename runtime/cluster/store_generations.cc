@@ -1,5 +1,6 @@
 #include "runtime/cluster/store_generations.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/cord.h"
@@ -75,7 +76,10 @@ peer::StoreGenerations StoreGenerations::take_risen() {
 }
 
 storage::NodeStore* StoreGenerations::old_copy(ProcessId process, const peer::StoreGenerations& remembered) {
-  const std::optional<NodeId> stale = stale_.find_stale(process.value(), remembered);
+  peer::StoreGenerations current = own_generations(true);
+  for (peer::StoreGenerations::Store& one : *current.mutable_stores())  // A log reports 0 until its first write.
+    one.set_generation(std::max(one.generation(), own_.at(NodeId(one.node()))->log().generation()));
+  const std::optional<NodeId> stale = stale_.find_stale(process.value(), remembered, current);
   return stale ? own_.at(*stale) : nullptr;
 }
 

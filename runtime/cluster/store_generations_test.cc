@@ -63,6 +63,7 @@ TEST_F(Generations, a_store_that_is_started_again_is_no_old_copy) {
   stop();
   start();
   EXPECT_FALSE(is_found_old());
+  EXPECT_FALSE(is_found_old()) << "nor at a second link before its first write";
 }
 
 TEST_F(Generations, a_copy_that_lacks_one_write_is_found_though_who_heard_of_it_has_restarted) {
@@ -71,6 +72,14 @@ TEST_F(Generations, a_copy_that_lacks_one_write_is_found_though_who_heard_of_it_
   write_and_tell();
   put_copy_back();
   EXPECT_TRUE(is_found_old());
+}
+
+TEST_F(Generations, a_running_process_that_has_gone_back_in_time_is_found_at_its_next_connection) {
+  EXPECT_FALSE(is_found_old());
+  write_and_tell();
+  peer::StoreGenerations later = StoreGenerations(second_.path(), {}).heard_of(one);
+  later.mutable_stores(0)->set_generation(later.stores(0).generation() + 1);
+  EXPECT_NE(teller_->old_copy(two, later), nullptr);
 }
 
 TEST_F(Generations, a_new_store_is_not_held_to_what_the_lost_one_told) {

@@ -10,6 +10,7 @@
 #include "net/clock.h"
 #include "net/peer/joining.h"
 #include "runtime/backup/binding.h"
+#include "runtime/backup/hold_file.h"
 #include "runtime/backup/object_operations.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/cluster/identity_file.h"
@@ -87,6 +88,11 @@ absl::Status run_advise(Job& job) {
     if (identity::is_unfounded(record->identity()))
       loss = data_dir +
              " has started empty, and has never been part of a complete cluster: check that the right disk is mounted";
+  }
+  if (const auto format = storage::read_format(store_directory_in(data_dir, 0)); loss.empty() && format.ok()) {
+    const auto hold =
+        backup::HoldFile(data_dir, backup::canonical_destination(job.args.location), format->store).hold();
+    if (hold) loss = "this node has the wrong data: " + hold->evidence();
   }
   if (loss.empty() && !member.ok()) loss = backup::empty_start_warning(data_dir);
   if (loss.empty())

@@ -31,6 +31,9 @@ struct PeerEntry {
 struct Config {
   std::string listen = "127.0.0.1:8080";
   std::string data_dir = "chasqui-data";
+  // These two are not keys.
+  std::string file;           // the absolute path of --config, or empty
+  bool is_rehearsal = false;  // the server sends no webhooks or pushes, and ignores backup.destination
   bool insecure = false;
   bool allow_root = false;
 

@@ -74,7 +74,7 @@ Machine apply_cgroup_limits(Machine machine, const ReadSystemFile& read) {
   return machine;
 }
 
-// It uses system calls because the systemd unit hides /proc/meminfo (ProcSubset=pid).
+// It uses system calls because a hardened systemd unit may hide /proc/meminfo (ProcSubset=pid).
 Machine inspect_machine(const std::string& data_dir) {
   Machine machine;
   machine.cores = std::thread::hardware_concurrency();

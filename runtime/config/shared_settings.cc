@@ -46,13 +46,21 @@ std::string shared_settings_text(const Config& config) {
   }
   std::string section;
   // As a comment, a default does not stop an older version that lacks its key.
-  const auto add = [&](std::string_view path, const std::string& value, bool is_default) {
-    const std::size_t dot = path.find('.');
-    if (path.substr(0, dot) != section) {
-      section = path.substr(0, dot);
+  for (const auto& [key, value, is_default] : shared_settings_of(config)) {
+    const std::size_t dot = key.find('.');
+    if (key.substr(0, dot) != section) {
+      section = key.substr(0, dot);
       absl::StrAppend(&out, "\n[", section, "]\n");
     }
-    absl::StrAppend(&out, is_default ? "# " : "", text(path.substr(dot + 1)), " = ", escaped_setting(value), "\n");
+    absl::StrAppend(&out, is_default ? "# " : "", key.substr(dot + 1), " = ", value, "\n");
+  }
+  return out;
+}
+
+std::vector<SharedSetting> shared_settings_of(const Config& config) {
+  std::vector<SharedSetting> out;
+  const auto add = [&out](std::string_view key, const std::string& value, bool is_default) {
+    out.push_back({std::string(key), escaped_setting(value), is_default});
   };
   const auto add_row = [&](const KeyRow& row) {
     const std::string value = row.show(config);

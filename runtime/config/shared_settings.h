@@ -2,6 +2,7 @@
 //
 // The inviting node renders it, and `chasqui cluster join` writes it into the new data directory, once. It changes only
 // that node's defaults, so the node's own configuration overrides it. It contains no secret and no path.
+// A restore writes the same file (runtime/commands/restored_settings.h).
 #pragma once
 
 #include <string>
@@ -12,6 +13,13 @@
 
 namespace chasqui {
 
+struct SharedSetting {
+  std::string key;
+  std::string value;  // TOML
+  bool is_default = false;
+};
+// Grouped by section.
+[[nodiscard]] std::vector<SharedSetting> shared_settings_of(const Config& config);
 [[nodiscard]] std::string shared_settings_text(const Config& config);
 
 // Returns the keys that `config` sets and that a new node probably needs too, but that the file does not contain.

@@ -73,7 +73,9 @@ void BucketMonitor::run_probes() {
   for (std::uint64_t failures = 0;;) {
     const absl::Status status = probe();
     if (absl::IsCancelled(status)) return;
-    if (absl::IsAborted(status) && !is_admitted_()) {  // The bucket responds, and probe() has already paused.
+    if (absl::IsAborted(status) &&
+        (!is_admitted_() ||
+         files_.objects->store().awaits_lease())) {  // The bucket responds, and probe() has already paused.
       failures = 0;
       change([](Report& report) {
         report.clear_is_probed();

@@ -78,6 +78,8 @@ void OwnedStore::run() {
 
     std::unique_lock lock(mutex_);
     if (!permit_.ok() || (decision.ok() && !absl::IsAborted(verdict))) permit_ = verdict;
+    // Waiting for an earlier lease to expire is a pending check, and not a failure of the store.
+    awaits_lease_ = decision.ok() && absl::IsUnavailable(verdict);
     if (verdict.ok()) renewed_ = began;
     wake_.notify_all();
     const Duration pause = verdict.ok() || is_refused ? options_.period : std::min(retry, options_.period);
@@ -89,7 +91,7 @@ void OwnedStore::run() {
 absl::Status OwnedStore::write_permit() const {
   std::unique_lock lock(mutex_);
   wake_.wait_until(lock, awaited_until_, [this] { return is_stopping_ || !absl::IsAborted(permit_); });
-  return permit_;
+  return awaits_lease_ ? absl::AbortedError(permit_.message()) : permit_;
 }
 
 absl::Status OwnedStore::check_write() const {

@@ -4,6 +4,7 @@
 // except that deletions stop once this process's lease may have expired.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <memory>
@@ -30,6 +31,7 @@ class OwnedStore final : public ObjectStore {
   ~OwnedStore() override;
 
   [[nodiscard]] absl::Status write_permit() const override;
+  [[nodiscard]] bool awaits_lease() const override { return awaits_lease_; }
   absl::Status put(const std::string& name, const ObjectBytes& bytes) override;
   absl::Status copy(const std::string& from, const std::string& to, std::uint64_t size_bytes) override;
   absl::Status remove(const std::string& name) override;
@@ -68,6 +70,7 @@ class OwnedStore final : public ObjectStore {
       std::chrono::steady_clock::now() + std::chrono::seconds(5);
   absl::Status permit_ = absl::AbortedError("this node has not yet checked that the object store is its cluster's");
   MonoTime renewed_;
+  std::atomic<bool> awaits_lease_{false};
   bool is_stopping_ = false;
   std::thread thread_;
 };

@@ -10,6 +10,8 @@
 #include "core/meta/wishes.h"
 #include "net/clock.h"
 #include "runtime/backup/binding.h"
+#include "runtime/backup/members.h"
+#include "runtime/base/logging.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/operations/store_layout.h"
 #include "storage/export.h"
@@ -41,6 +43,9 @@ absl::Status BackupDriver::open(const FileStore& files, const backup::format::Bi
   for (std::size_t place = 0; place < nodes_.stores().size(); ++place)
     server.stores[plan.nodes[place]] = nodes_.stores()[place].get();
   server.files = &files;
+  server.seat = own.seat();
+  server.hold = holds_.emplace(config_.data_dir, binding.destination(), nodes_.format().store).hold();
+  data_state_ = server.hold ? DataState::Held : DataState::Checking;
   server.read_replicas = [this](bool confirms, std::function<void(backup::Server::Replicas)> done) {
     const auto replicas = std::make_shared<backup::Server::Replicas>();
     const auto visit = [replicas, confirms](Reactor& reactor) {
@@ -52,6 +57,8 @@ absl::Status BackupDriver::open(const FileStore& files, const backup::format::Bi
   };
   server.set_progress = [this](const ArchiveProgress& progress) {
     for (const auto& reactor : nodes_.reactors()) reactor->tell(progress);
+    if (data_state_.exchange(progress.data) != progress.data)
+      boost::asio::post(nodes_.first().io(), [this] { save_hold(); });
   };
   server.founded_cells = [this] { return nodes_.placement()->cells().founded(); };
   continuous_ =
@@ -81,17 +88,70 @@ bool BackupDriver::is_newcomer() const {
   return (own != nullptr && !own->is_founder()) || std::ranges::any_of(nodes_.map().stores(), is_own);
 }
 
-void BackupDriver::request_round() {
+void BackupDriver::complete(backup::RoundRequest& request) const {
+  request.members = members();
+  request.is_newcomer = is_newcomer();
+  request.identity = identity_->for_storage();
+  request.accepted_losses = holds_->accepted();
+}
+
+void BackupDriver::gather_request(std::function<void(backup::RoundRequest)> done) {
   const auto request = std::make_shared<backup::RoundRequest>();
+  request->has_all_leaders = hooks_.is_ready();
   nodes_.at_each([request](Reactor& reactor) { add_to_round(reactor, *request); },
-                 [this, request] {
-                   request->members = members();
-                   request->is_newcomer = is_newcomer();
-                   request->identity = identity_->for_storage();
-                   request->confirmed_time = nodes_.first().watch().permit.time;
-                   request->urgent = std::exchange(archive_wanted_, {});
-                   continuous_->request_round(std::move(*request));
+                 [this, request, done = std::move(done)] {
+                   complete(*request);
+                   done(std::move(*request));
                  });
+}
+
+void BackupDriver::request_round() {
+  gather_request([this](backup::RoundRequest request) {
+    request.confirmed_time = nodes_.first().watch().permit.time;
+    request.urgent = std::exchange(archive_wanted_, {});
+    continuous_->request_round(std::move(request));
+  });
+}
+
+void BackupDriver::watch_data() {
+  if (!continuous_) return;
+  std::set<std::uint64_t> accepted;
+  for (const auto& [process, report] : hooks_.reports())
+    accepted.insert(report->accepted_losses().begin(), report->accepted_losses().end());
+  if (!std::ranges::includes(holds_->accepted(), accepted)) accept_losses(accepted).IgnoreError();  // It is retried.
+  if (data_state_ != DataState::Checking) return nodes_.after(seconds(2), [this] { watch_data(); });
+  gather_request([this](backup::RoundRequest request) {
+    continuous_->check_data(std::move(request));
+    nodes_.after(milliseconds(50), [this] { watch_data(); });
+  });
+}
+
+void BackupDriver::save_hold() {
+  if (const absl::Status status = holds_->set_hold(continuous_->hold()); !status.ok())
+    logging::log(logging::Level::Error, "cannot write the file HOLD: check the disk",
+                 {{"reason", std::string(status.message())}});
+  hooks_.on_change();
+}
+
+absl::Status BackupDriver::accept_losses(const std::set<std::uint64_t>& tokens) {
+  if (!holds_)
+    return absl::FailedPreconditionError(
+        "this node has no backup.destination: run the command on a node that is waiting");
+  CHASQUI_TRY(holds_->accept(tokens));
+  if (data_state_ == DataState::Held)
+    logging::log(logging::Level::Warn, "the operator has accepted the loss of what only the backup has");
+  hooks_.on_change();
+  request_round();
+  return absl::OkStatus();
+}
+
+void BackupDriver::add_to(peer::NodeReport& report) const {
+  if (!continuous_) return;
+  for (const std::uint64_t token : holds_->accepted()) report.add_accepted_losses(token);
+  if (const std::optional<backup::format::Hold> hold = continuous_->hold()) {
+    report.mutable_hold()->set_token(hold->token());
+    report.mutable_hold()->set_evidence(hold->evidence());
+  }
 }
 
 void BackupDriver::run_rounds(std::int64_t check) {
@@ -118,9 +178,7 @@ void BackupDriver::finish(bool is_alone) {
   checkpoints_.reset();
   if (!continuous_) return;
   backup::RoundRequest request;
-  request.members = members();
-  request.is_newcomer = is_newcomer();
-  request.identity = identity_->for_storage();
+  complete(request);
   for (const auto& reactor : nodes_.reactors()) {
     reactor->write_rows();
     add_to_round(*reactor, request);
@@ -150,6 +208,24 @@ std::optional<boost::json::object> BackupDriver::status() const {
 }
 
 void BackupDriver::add_warnings(StatusWarnings& warnings) const {
+  for (const auto& [process, report] : hooks_.reports()) {
+    if (!report->has_hold()) continue;
+    const std::uint64_t token = report->hold().token();
+    warnings.push_back(
+        {"wrong_data",
+         token == backup::DataCheck::emptied_token ? "emptied" : "old_copy",
+         {process.value()},
+         absl::StrCat(process == nodes_.plan().process ? "This node" : absl::StrCat("Node ", process.value()),
+                      " does not serve, because ", report->hold().evidence(), ". ", backup::hold_advice(token))});
+  }
+  if (config_.is_rehearsal) {
+    warnings.push_back({"rehearsal",
+                        "",
+                        {},
+                        absl::StrCat("This server is a rehearsal, so it sends no webhooks or push notifications, and "
+                                     "has no continuous backup. To put it into production, delete ",
+                                     config_.data_dir, "/", rehearsal_file, " and restart it.")});
+  }
   if (!place_warning_.empty())
     warnings.push_back({"backup_in_data_directory", "backup.destination", {}, place_warning_});
   if (!nodes_.plan().others.empty()) return;
@@ -158,7 +234,8 @@ void BackupDriver::add_warnings(StatusWarnings& warnings) const {
 }
 
 void BackupDriver::record_empty_start_if_due() {
-  if (!is_new_server_ || continuous_->other_backups() <= backup::OtherBackups::None) return;
+  if (!is_new_server_ || !holds_->accepted().empty() || continuous_->other_backups() <= backup::OtherBackups::None)
+    return;
   is_new_server_ = !backup::record_empty_start(config_.data_dir).ok();
 }
 
@@ -180,7 +257,9 @@ void BackupDriver::describe(bool with_checkpoints, Described done) {
     *behind += reactor.watch().replicas_behind;
   };
   nodes_.at_each(visit, [this, replicas, behind, with_checkpoints, done = std::move(done)] {
-    if (replicas->empty() || !is_ready_() || (with_checkpoints && *behind > 0)) {
+    if (data_state_ == DataState::Held)
+      return done(absl::FailedPreconditionError("this node has the wrong data: see `chasqui cluster status`"));
+    if (replicas->empty() || !hooks_.is_ready() || (with_checkpoints && *behind > 0)) {
       return done(
           absl::UnavailableError("this node has no up-to-date replicas: wait until it is ready, or use another node"));
     }
@@ -195,6 +274,7 @@ api::NodeBackup BackupDriver::description(const backup::Server::Replicas& replic
   info.set_history(backup::history_name(replicas.front().epoch, nodes_.format().cluster));
   info.set_shards(nodes_.format().shards.value);
   info.set_peers(nodes_.peers());
+  info.set_member(absl::BytesToHexString(backup::describe_member(config_).SerializeAsString()));
   state::ClusterMap cells;
   nodes_.placement()->cells().founded().copy_to(*cells.mutable_cells());
   if (!cells.cells().empty()) info.set_cells(absl::BytesToHexString(cells.SerializeAsString()));

@@ -105,6 +105,7 @@ api::ClusterStatus ClusterAdmin::status_of(const ShardSummary& summary) const {
   if (placement->map_founded() > 0 && placement->moves_since(placement->shard_of_map()) != 0) moving++;
 
   status.set_cluster(config_.cluster_id);
+  status.set_config_file(config_.file);
   if (const std::string id = owner_.identity_id(); !id.empty()) status.set_identity(absl::BytesToHexString(id));
   add_processes(summary.leads, status);
   status.set_moving(moving);

@@ -18,6 +18,8 @@ inline constexpr char incomplete_file[] = "INCOMPLETE";
 
 // A data directory with this file has not been used since a parallel restore (runtime/commands/finished_restore.h).
 inline constexpr char restored_file[] = "RESTORED";
+// A data directory with this file was restored with --rehearsal (Config::is_rehearsal).
+inline constexpr char rehearsal_file[] = "REHEARSAL";
 
 // The directory of the store of the core node at `place` in its process.
 [[nodiscard]] std::string store_directory_in(const std::string& data_dir, std::size_t place);

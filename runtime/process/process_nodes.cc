@@ -12,6 +12,7 @@
 #include "runtime/backup/binding.h"
 #include "runtime/base/logging.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/cluster/identity_file.h"
 #include "runtime/operations/message_trace.h"
 #include "storage/durable_file.h"
 
@@ -128,6 +129,8 @@ void ProcessNodes::run() {
   }
   // Without waiting for leaders: during an outage, systemd would otherwise kill the node after its start timeout.
   boost::asio::post(reactors_[0]->io(), [] { sd_notify(0, "READY=1"); });
+  update_report();
+  backup_.watch_data();
   nodes_.after(seconds(1), [this] {
     report_status();
     log_warnings();
@@ -156,6 +159,9 @@ void ProcessNodes::run() {
     thread.join();
   }
   backup_.finish(processes() == 1);
+  // Without the file, the next start may only have to wait for the leases.
+  if (hung_disks_ == 0 && (files_.objects || !config_.backup_destination.empty()))
+    release_seat(config_.data_dir, identity_->seat()).IgnoreError();
   if (exchange_) {
     exchange_->stop();
   }
@@ -204,7 +210,26 @@ void ProcessNodes::on_node_done(std::size_t /*place*/) {
   }
 }
 
+Withdrawal ProcessNodes::withdrawal() const {
+  if (hung_disks_ > 0) return Withdrawal::DiskHung;
+  if (backup_.data_state() == DataState::Held) return Withdrawal::WrongData;
+  if (backup_.must_await_all_nodes()) return Withdrawal::Forming;
+  return backup_.data_state() == DataState::Checking ? Withdrawal::CheckingData : Withdrawal::None;
+}
+
+void ProcessNodes::on_disk_hung(bool is_hung) {
+  hung_disks_ += is_hung ? 1 : -1;
+  boost::asio::post(reactors_[0]->io(), [this] { update_report(); });
+}
+
+void ProcessNodes::on_data_state() {
+  update_report();
+  if (backup_.data_state() == DataState::Held) warning_log_.update(warnings(), mono_now());
+  announce();
+}
+
 void ProcessNodes::announce() {
+  if (is_announced_ || !are_all_ready() || backup_.data_state() == DataState::Checking) return;
   const std::string address = endpoint_text(reactors_[0]->endpoint());
   // For scripts and tests: a port 0 is only known here.
   const absl::Status written = storage::write_file(config_.data_dir, "listen", address + "\n");
@@ -212,6 +237,8 @@ void ProcessNodes::announce() {
     logging::log(Level::Warn, "cannot write the file `listen` in the data directory",
                  {{"reason", std_view(written.message())}});
   }
+  if (backup_.data_state() == DataState::Held) return;
+  is_announced_ = true;
   logging::log(Level::Info, absl::StrCat("ready on ", address),
                {{"address", address},
                 {"tls", config_.tls_certificate.empty() ? std::string_view("no") : std::string_view("yes")},
@@ -225,7 +252,8 @@ void ProcessNodes::announce() {
 void ProcessNodes::report_status() {
   const std::uint64_t leaderless = reactors_[0]->watch().shards_without_leader;
   const std::uint64_t shards = std::max<std::uint64_t>(placement_.get()->cells().founded().shard_count(), leaderless);
-  const std::string status = absl::StrCat("STATUS=", shards - leaderless, " of ", shards, " shards have a leader");
+  std::string status = absl::StrCat("STATUS=", shards - leaderless, " of ", shards, " shards have a leader");
+  if (const Withdrawal why = withdrawal(); is_lasting(why)) absl::StrAppend(&status, ", but ", withdrawal_reason(why));
   if (sd_notify(0, status.c_str()) != 0) nodes_.after(seconds(5), [this] { report_status(); });
 }
 

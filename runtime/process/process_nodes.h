@@ -73,7 +73,8 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   // ReactorOwner
   void on_node_ready(std::size_t place) override;
   [[nodiscard]] bool are_all_ready() const override { return ready_ == reactors_.size(); }
-  [[nodiscard]] bool must_await_all_nodes() const override { return backup_.must_await_all_nodes(); }
+  [[nodiscard]] Withdrawal withdrawal() const override;
+  void on_disk_hung(bool is_hung) override;
   [[nodiscard]] bool refuse_older(std::size_t place, const RefuseOlder& refuse) override;
   void keep_cluster_map(std::size_t place, KeepClusterMap keep) override;  // process_cluster.cc
   void on_cluster_operation(const ApiCall& call, const std::function<void(const ApiAnswer&)>& done) override {
@@ -159,7 +160,8 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   void keep_files();     // now and each hour
   void report_status();  // to systemd, every few seconds
 
-  void announce();
+  void announce();  // once, when all nodes are ready and their data has been checked
+  void on_data_state();
   [[nodiscard]] absl::Status listen_for_metrics();
   // Of each node, and of the links to other processes.
   void gather(std::function<void(Metrics::Stats)> done) override;
@@ -200,13 +202,18 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   absl::StatusOr<backup::Repository> repair_source_;
   std::unique_ptr<BucketMonitor> bucket_monitor_;  // null without an object store
   const LocalNodes nodes_{plan_, map_, placement_, stores_, reactors_};
-  BackupDriver backup_{config_, nodes_, [this] { return are_all_ready(); }};
+  BackupDriver backup_{
+      config_,
+      nodes_,
+      {[this] { return are_all_ready(); }, [this] { return linked_reports(); }, [this] { on_data_state(); }}};
   ClusterAdmin admin_{config_, nodes_, backup_, *this};
   FaultMonitor fault_monitor_{nodes_, [this] { update_report(); }};
   std::unique_ptr<boost::asio::steady_timer> files_timer_;
   std::vector<std::thread> threads_;  // of all but the first
   std::atomic<std::size_t> ready_{0};
   std::atomic<std::size_t> done_{0};
+  std::atomic<int> hung_disks_{0};  // the core nodes whose log does not respond
+  bool is_announced_ = false;
   std::atomic<bool> may_repair_{false};  // the other processes can be a majority
 };
 

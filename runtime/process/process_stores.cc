@@ -5,6 +5,7 @@
 #include "net/clock.h"
 #include "runtime/base/logging.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/cluster/identity_file.h"
 #include "runtime/process/process.h"
 #include "runtime/process/process_nodes.h"
 #include "storage/process_resources.h"
@@ -46,6 +47,8 @@ absl::Status ProcessNodes::open_stores() {
 
   if (!stored) {
     CHASQUI_TRY(create_stores(config_.data_dir, plan_.nodes.size(), new_format(shards)));
+    // Before a store is opened, because opened stores without this file count as those of an older version.
+    CHASQUI_TRY(write_rebuilt_identity(config_.data_dir, plan_.process, {}));
     const bool is_guess = !member_ && config_.peers.size() > 1 && config_.shards == 0 && !adopted;
     CHASQUI_TRY(is_guess ? provisional::mark(config_.data_dir) : provisional::confirm(config_.data_dir));
   } else if (stored->core_nodes > 1 && processes() < meta::replicas_wanted) {

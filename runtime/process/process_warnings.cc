@@ -64,6 +64,8 @@ void ProcessNodes::update_report() {
   report_ = make_own_report(config_, tls_.get(), uses_certificates ? peer_tls_.get() : nullptr);
   if (bucket_monitor_) *report_.mutable_object_store() = bucket_monitor_->report();
   secrets_.add_to(report_);
+  backup_.add_to(report_);
+  report_.set_is_disk_hung(hung_disks_ > 0);
   *report_.mutable_faults() = fault_monitor_.faults();
   report_.set_identity(identity_->get().SerializeAsString());
   update_measurements();
@@ -102,6 +104,15 @@ StatusWarnings ProcessNodes::warnings() const {
   const NodeReports reports = current_reports();
   StatusWarnings all;
   const NodeReports of_linked = linked_reports();
+  for (const auto& [process, report] : of_linked) {
+    if (!report->is_disk_hung()) continue;
+    all.push_back({"disk_hung",
+                   "",
+                   {process.value()},
+                   absl::StrCat("The disk of node ", process.value(),
+                                " has not completed a write for over 20 s. Check its storage. Its data is intact, and "
+                                "it serves again when the disk responds.")});
+  }
   add_performance_warnings(of_linked, all);
   add_link_warnings(of_linked, all);
   add_certificate_warnings(reports, now().wall, all);

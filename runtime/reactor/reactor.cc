@@ -56,6 +56,7 @@ NodeConfig node_config(const Config& config, const NodeSeat& seat, const storage
   node.is_new_store = seat.is_new_store;
   node.accounts = account_policy(config);
   node.is_archived = !config.backup_destination.empty();
+  if (node.is_archived) node.data = DataState::Checking;
 
   if (storage::quarantined_store(store.directory())) node.rebuilt_store = store.format().store;
   return node;
@@ -206,6 +207,7 @@ void Reactor::on_synced(AppendId id) {
   if (!synced_posted_.exchange(true)) {
     asio::post(io_, [this] {
       synced_posted_ = false;  // before the number is read: a later sync posts anew
+      set_disk_hung(false);
       inputs_.emplace_back(LogAppended{AppendId(synced_), {log_thread_.last_write_ns()}});
     });
   }
@@ -221,7 +223,7 @@ void Reactor::turn() {
   if (node_.next_deadline() <= time.mono) {
     inputs_.emplace_back(Tick{load_.cpu_percent(time.mono), load_.is_saturated()});
   }
-  close_sessions_if_isolated(time.mono);
+  close_unserved_sessions(time.mono);
   constexpr std::size_t steps_per_clock = 32;  // a step may take a millisecond
   for (std::size_t i = 0; i < inputs_.size(); i++) {
     if (i % steps_per_clock == steps_per_clock - 1) {

@@ -40,6 +40,7 @@
 #include "runtime/reactor/pressure.h"
 #include "runtime/reactor/read_pool.h"
 #include "runtime/reactor/stream_files.h"
+#include "runtime/reactor/withdrawal.h"
 #include "runtime/telemetry/flood_meter.h"
 #include "runtime/telemetry/note_log.h"
 #include "storage/node_store.h"
@@ -76,10 +77,10 @@ class ReactorOwner {
   // Verifies the files that identify this process in its cluster, and rewrites or logs damaged ones. Returns false if
   // one remains damaged.
   [[nodiscard]] virtual bool check_identity_files() = 0;
-  [[nodiscard]] virtual bool are_all_done() const = 0;   // any thread
-  [[nodiscard]] virtual bool are_all_ready() const = 0;  // any thread
-  // Whether this process must not serve clients before it has met all other nodes. Any thread.
-  [[nodiscard]] virtual bool must_await_all_nodes() const = 0;
+  [[nodiscard]] virtual bool are_all_done() const = 0;      // any thread
+  [[nodiscard]] virtual bool are_all_ready() const = 0;     // any thread
+  [[nodiscard]] virtual Withdrawal withdrawal() const = 0;  // any thread
+  virtual void on_disk_hung(bool is_hung) = 0;              // at each change for one core node; any thread
   virtual void on_signal_stop() = 0;
   virtual void on_reload() = 0;
   // Any thread, and so is `done`. See ExternalWork.
@@ -153,7 +154,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   void on_api_request(CallId call, ApiRequest request) override;
   std::optional<HttpResponse> timeout_response(CallId call) override;
   void on_operator_request(ApiRequest request, std::function<void(std::string)> done) override;
-  void on_exchange(CallId call, ExchangeRequest request) override { file_requests_.begin(call, std::move(request)); }
+  void on_exchange(CallId call, ExchangeRequest request) override;
   void on_exchange_bytes(CallId call, std::string bytes) override {
     pressure_watch_.wrote(0);  // to the log, but files fill the disk too
     file_requests_.take_bytes(call, std::move(bytes));
@@ -198,10 +199,11 @@ class Reactor final : public ServerOwner, public AdminOwner {
   void post(Input input);
   void on_synced(AppendId id);
 
-  void close_sessions_if_isolated(MonoTime time);
+  void close_unserved_sessions(MonoTime time);
   void wait_for_signal();
   void on_signal(int number);
-  void watch_log();  // a disk that does not come back (R1): exit
+  void watch_log();  // for a disk that hangs
+  void set_disk_hung(bool is_hung);
 
   const Config config_;
   const NodeSeat seat_;
@@ -219,6 +221,8 @@ class Reactor final : public ServerOwner, public AdminOwner {
   Isolation isolation_;
   bool log_watched_ = false;
   StuckWrite stuck_write_;
+  bool is_disk_hung_ = false;
+  MonoTime next_closing_;  // of the sessions, during a withdrawal
   LoadMeter load_;
   bool is_due_ = false;  // the node has work left from the last turn
 

@@ -23,9 +23,15 @@ void Reactor::on_provision(CallId call, ProvisionCall body) {
   inputs_.emplace_back(HttpCall{call, Address{}, std::move(body)});
 }
 
+void Reactor::on_exchange(CallId call, ExchangeRequest request) {
+  if (owner_.withdrawal() == Withdrawal::None) return file_requests_.begin(call, std::move(request));
+  server_.answer(call, problem(14, why_elsewhere() + ": try another server", 1'000));
+}
+
 void Reactor::on_api_request(CallId call, ApiRequest request) {
   const auto respond = [this, call](const HttpResponse& response) { server_.answer(call, response); };
-  if (owner_.must_await_all_nodes()) return respond(problem(14, why_elsewhere() + ": try another server", 1'000));
+  if (owner_.withdrawal() != Withdrawal::None)
+    return respond(problem(14, why_elsewhere() + ": try another server", 1'000));
   const auto admit_body = [this, call](UserId user) { server_.admit_body(call, user); };
   std::optional<ApiCall> input = api_.begin(call, std::move(request), respond, admit_body);
   if (!input) return;

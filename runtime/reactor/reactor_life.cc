@@ -22,7 +22,6 @@ namespace {
 
 constexpr auto stop_after = std::chrono::milliseconds(4'000);  // of the 5 s; the rest is for the log and the store
 constexpr auto log_look_interval = std::chrono::seconds(5);
-constexpr const char* cluster_is_forming = "the new cluster is waiting for all of its nodes to start";
 
 }  // namespace
 
@@ -42,7 +41,7 @@ std::vector<std::string> Reactor::why_node_not_ready() {
   if (std::string why = why_elsewhere(); !why.empty()) {
     reasons.push_back(std::move(why));
   } else if (node_.is_forming()) {
-    reasons.emplace_back(cluster_is_forming);
+    reasons.emplace_back(withdrawal_reason(Withdrawal::Forming));
   }
   return reasons;
 }
@@ -70,11 +69,15 @@ void Reactor::on_proxy_mismatch(ProxyMismatch mismatch, const Address& peer) {
 
 std::string Reactor::why_elsewhere() {
   if (!node_.reaches_majority()) return "the node cannot reach a majority of the cluster";
-  return owner_.must_await_all_nodes() ? cluster_is_forming : "";
+  return withdrawal_reason(owner_.withdrawal());
 }
 
-// A node that still leads a shard keeps its sessions, because the nodes that it misses may be down.
-void Reactor::close_sessions_if_isolated(MonoTime time) {
+void Reactor::close_unserved_sessions(MonoTime time) {
+  if (server_.sessions() > 0 && next_closing_ <= time && is_lasting(owner_.withdrawal())) {
+    next_closing_ = time + seconds(5);
+    server_.close_sessions(why_elsewhere() + ": try another server");
+  }
+  // A node that still leads a shard keeps its sessions, because the nodes that it misses may be down.
   const bool is_isolated =
       !node_.ready() && server_.sessions() > 0 && !node_.reaches_majority() && node_.shards_led() == 0;
   if (!isolation_.has_lasted(time, is_isolated)) return;
@@ -176,7 +179,7 @@ void Reactor::add_watch(boost::json::object& stats) {
 
 boost::json::object Reactor::stats() {
   boost::json::object stats;
-  stats["ready"] = node_.ready() && !node_.is_forming() && !owner_.must_await_all_nodes();
+  stats["ready"] = node_.ready() && !node_.is_forming() && owner_.withdrawal() == Withdrawal::None;
   stats["uptime_ms"] = (mono_now() - started_).ns / 1'000'000;
   stats["sessions"] = server_.sessions();
   stats["shards_led"] = node_.shards_led();
@@ -210,6 +213,17 @@ boost::json::object Reactor::stats() {
   return stats;
 }
 
+// A hang is not damage, so the node waits. An exit could not even complete while a thread is stuck in the kernel.
+void Reactor::set_disk_hung(bool is_hung) {
+  if (std::exchange(is_disk_hung_, is_hung) == is_hung) return;
+  if (is_hung) {
+    logging::log(Level::Error, "a write to the log has not completed in 20 s: check whether the disk hangs");
+  } else {
+    logging::log(Level::Info, "the disk responds again");
+  }
+  owner_.on_disk_hung(is_hung);
+}
+
 // Counts its own looks, not the clock's seconds: those run on while the process or its machine stands still.
 void Reactor::watch_log() {
   if (log_watched_) {
@@ -222,10 +236,7 @@ void Reactor::watch_log() {
     if (cancelled || log_thread_.bytes_in_flight() == 0) {
       return;
     }
-    if (stuck_write_.look(log_thread_.busy_since())) {
-      failed_(absl::InternalError("a write to the log has not completed in 20 s: check whether the disk hangs"));
-      return;
-    }
+    if (stuck_write_.look(log_thread_.busy_since())) set_disk_hung(true);
     watch_log();
   });
 }

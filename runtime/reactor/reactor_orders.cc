@@ -26,9 +26,16 @@ void Reactor::tell(BlobsHere here) {
 
 // Cluster operations bypass the core, whose scheduler would refuse them under load and limit their time.
 void Reactor::submit_operator_call(ApiCall call) {
-  if (!api::is_cluster_operation(static_cast<api::Operation>(call.operation))) return enqueue_call(std::move(call));
+  const api::Route& route = api::routes()[call.operation];
   ApiAnswer refusal;
   refusal.call = call.call;
+  if (owner_.withdrawal() == Withdrawal::WrongData && route.method != "GET" &&
+      route.operation != api::Operation::accept_data_loss) {
+    refusal.code = static_cast<std::uint32_t>(absl::StatusCode::kFailedPrecondition);
+    refusal.message = "this node changes nothing, because it has the wrong data: see `chasqui cluster status`";
+    return api_.finish(refusal);
+  }
+  if (!api::is_cluster_operation(route.operation)) return enqueue_call(std::move(call));
   if (call.part == ApiCall::Part::Headers) return api_.finish(refusal);  // api_ has its own rejection ready
   auto parsed = call.body->parse();
   if (!parsed.ok()) {

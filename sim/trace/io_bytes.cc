@@ -140,6 +140,8 @@ class IoWriter {
   void operator()(const ArchiveProgress& in) {
     for (const RaftIndex index : in.archived) put(index.value());
     put(std::uint64_t{in.is_working});
+    put(static_cast<std::uint64_t>(in.data));
+    put(std::uint64_t{in.is_binding});
   }
   void operator()(const ArchiveWanted& out) { put(out.shard.value()); }
   void operator()(const InspectCall& in) {

@@ -52,9 +52,10 @@ backup::Settings Archives::settings_of(std::uint32_t process) const {
   backup::Settings settings;
   settings.node = process + 1;
   settings.cluster = "simulated";
+  settings.checks_at_start = true;
   settings.shards = {plan_.shards};
   settings.nonce = processes_.at(process).life;
-  settings.seat = xxh3_64(world_.stores.store_of(world_.nodes.of_process(process).front()->index));
+  settings.seat.current = xxh3_64(world_.stores.store_of(world_.nodes.of_process(process).front()->index));
   settings.archive_interval = {interval_};
   settings.snapshot_interval = seconds(static_cast<std::int64_t>(dice.log_roll(10, 200)));
   settings.verify_interval = seconds(5);
@@ -77,6 +78,20 @@ void Archives::started(const VirtualNode& node) {
   process.archiver = std::make_unique<backup::Archiver>(settings_of(number));
   process.floors = process.archiver->log_floors();
   later(number, second, [this, number] { request_round(number, true); });
+  later(number, 0, [this, number] { check_data(number); });
+}
+
+void Archives::check_data(std::uint32_t number) {
+  backup::Archiver& archiver = *processes_.at(number).archiver;
+  if (archiver.progress().data == DataState::Trusted) return;
+  later(number, 200 * millisecond, [this, number] { check_data(number); });
+  backup::RoundRequest request;
+  request.replicas = positions(number);
+  request.identity = world_.identities.for_storage(number);
+  request.has_all_leaders =
+      std::ranges::all_of(world_.nodes.of_process(number), [](const auto& node) { return node->node->ready(); });
+  archiver.check_data(clock_of(number), std::move(request));
+  follow_archiver(number);
 }
 
 void Archives::crashed(const VirtualNode& node) {
@@ -132,13 +147,20 @@ void Archives::request_round(std::uint32_t number, bool repeats) {
 void Archives::follow_archiver(std::uint32_t number) {
   Process& process = processes_.at(number);
   process.archiver->check_invariants();
+  // No disk of these plans goes back in time together with a majority, so every hold would be a false alarm.
+  if (process.archiver->report().hold) {
+    see(DecisionCompared{world_.nodes.of_process(number).front()->index, false,
+                         "is held, although it has the right data"});
+  }
   process.floors = process.archiver->log_floors();
   for (const backup::LaneId lane : {backup::LaneId::Archive, backup::LaneId::Snapshots}) {
     std::optional<backup::Operation> taken = process.archiver->take_operation(lane);
     if (!taken) continue;
     const Finish finish = [this, number, lane](backup::Result result) {
       Process& own = processes_.at(number);
-      if (!result.replicas.empty()) own.confirmed = result.replicas;
+      if (!result.replicas.empty() && own.archiver->report().has_surveyed &&
+          own.archiver->progress().data == DataState::Trusted)
+        own.confirmed = result.replicas;
       own.archiver->finish(clock_of(number), lane, std::move(result));
       if (lane == backup::LaneId::Archive && !own.archiver->is_archiving()) {
         const std::vector<ReplicaPosition> confirmed = std::exchange(own.confirmed, {});

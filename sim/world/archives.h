@@ -78,6 +78,7 @@ class Archives : public Part {
   [[nodiscard]] backup::Settings settings_of(std::uint32_t process) const;
   [[nodiscard]] std::vector<ReplicaPosition> positions(std::uint32_t process) const;
   void request_round(std::uint32_t process, bool repeats);
+  void check_data(std::uint32_t process);  // repeats itself until the data is trusted
   void follow_archiver(std::uint32_t process);
 
   void harm_objects(const Item& item);

@@ -65,6 +65,7 @@ void Nodes::rises(VirtualNode& node) {
   world_.repairs.configure(node, config);
   config.accounts = world_.http_api.configure(node);
   config.is_archived = world_.archives.takes_part(node);
+  if (config.is_archived) config.data = DataState::Checking;
   world_.stale_disks.started(node);
   world_.identities.started(node);
   world_.retention.started(node);

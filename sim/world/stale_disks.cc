@@ -46,8 +46,10 @@ bool StaleDisks::linked(VirtualNode& node, const VirtualNode& peer) {
   if (item_ == nullptr || !node.up()) return true;
   const bool is_stale =
       item_->subject % plan_.nodes == node.index && (phase_ == Phase::Restored || phase_ == Phase::Detected);
+  peer::StoreGenerations current;
+  *current.add_stores() = generation_of(node.index);
   const bool is_detected =
-      disks_[node.index].detector.find_stale(peer.index, disks_[peer.index].detector.remembered()).has_value();
+      disks_[node.index].detector.find_stale(peer.index, disks_[peer.index].detector.remembered(), current).has_value();
   see(DecisionCompared{node.index, is_detected == is_stale, "has misjudged whether its store is an old copy"});
   if (!is_stale || !is_detected) {
     disks_[node.index].peers.insert(peer.index);

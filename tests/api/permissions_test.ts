@@ -461,6 +461,7 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   get_stats: unscoped([], 200),
   get_bundle: unscoped([], 200),
   confirm_clock: unscoped([], 200),
+  accept_data_loss: unscoped([], 400),
   get_backup_info: unscoped([], 200),
   create_checkpoints: unscoped([], 201),
 };

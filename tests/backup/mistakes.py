@@ -10,6 +10,7 @@ import signal
 import tempfile
 
 from object_store import minio
+from pyharness.addresses import free_host
 from pyharness.backup_site import BackupSite, backup_site, objects
 from pyharness.deployment import PASSWORD
 from pyharness.scenarios import main, scenario
@@ -168,20 +169,21 @@ def two_emptied_nodes_with_a_backup(site):
         shutil.rmtree(site.data(node))
     site.start(1, 2)
     wait_for("the empty nodes have elected leaders", lambda: site.admin(1, "cluster").get("without_leader") == 0)
-    wait_for_warning(site, "belongs to another cluster", 1, 2)
+    wait_for_warning(site, "has started empty", 1, 2)
     refused = site.cli("dora", "--timeout", 2, "register", "dora", *PASSWORD, node=1, code=3)
-    assert "waiting for all of its nodes" in refused.stderr
+    assert "waiting for its operator" in refused.stderr
     assert "logged out" not in site.cli("ana", "--timeout", 2, "inbox", node=2, code=3).stderr
 
 
 @scenario
 def emptied_server(site):
-    """Without cluster.peers, this is also what a node that has joined with a token does after losing its disk."""
+    """At another address, the server is not recognized as the emptied one, so it only warns."""
     site.archive_continuously()
     site.start_with_users()
     site.wait_for_archive()
     assert "started empty" not in warnings(site)
     site.destroy()
+    site.host = free_host()
     site.start_all()
     wait_for_warning(site, "has started empty as a new standalone server")
     assert "chasqui cluster advise" in site.cluster(1, "status").stderr
@@ -247,7 +249,9 @@ def cloned_server(site):
         send_to_bucket(site, "later.bin")
         site.wait_until_healthy()
         streams, stored = set(pathlib.Path("backups").glob("*/archive/*")), stored_objects()
-        clone.start_all()
+        clone.start(1)
+        wait_for_warning(clone, "This node does not serve")
+        clone.cluster(1, "accept-data-loss")
         clone.cli("dora", "register", "dora", *PASSWORD)
         wait_for_warning(clone, "a copy of this data directory uses it")
         wait_for_warning(clone, "cannot use the backup destination")

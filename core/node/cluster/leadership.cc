@@ -111,7 +111,7 @@ void Leadership::told(Now now, NodeId from, const peer::Clock& clock, Outputs& o
 
 // One that replays its log is given no leadership: it could not act on it.
 void Leadership::tell_clock(Now now, NodeId only) {
-  const bool is_unfit_now = is_unfit() || !replay_.is_over_where_led(now, watched_since_, shards_);
+  const bool is_unfit_now = is_unfit() || is_data_in_doubt_ || !replay_.is_over_where_led(now, watched_since_, shards_);
   forget_what_is_stale(now);
   for (const NodeId node : neighbours_.all()) {
     if ((only && node != only) || !is_reachable(node)) continue;

@@ -69,6 +69,7 @@ class Leadership {
   // This one.
   void drains();
   void store_is_damaged() { is_store_damaged_ = true; }
+  void set_data_in_doubt(bool is_in_doubt) { is_data_in_doubt_ = is_in_doubt; }  // It then takes over no shard.
   [[nodiscard]] bool is_draining() const { return draining_; }
   [[nodiscard]] MonoTime disk_due() const;  // when it is to be looked at, unless a beat does so anyway
   void judge_disk(Now now, Outputs& out);
@@ -124,6 +125,7 @@ class Leadership {
   std::uint64_t handovers_ = 0;  // begun since the start
   bool draining_ = false;
   bool is_store_damaged_ = false;
+  bool is_data_in_doubt_ = false;
   MonoTime disk_slow_until_;                                // it kept an append waiting for too long not long ago
   bool clock_agrees_ = true;                                // with the median of the peers' (R7)
   std::map<NodeId, MonoTime> reachable_;                    // since when

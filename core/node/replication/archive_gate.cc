@@ -23,7 +23,7 @@ bool has_majority_without(const Shard& shard, NodeId node) {
 }  // namespace
 
 ArchiveGate::ArchiveGate(const NodeConfig& config, const meta::Placement& placement, const ClockGuard& clock,
-                         const Leadership& leadership, Shards& shards, Proposals& proposals)
+                         Leadership& leadership, Shards& shards, Proposals& proposals)
     : config_(config),
       placement_(placement),
       clock_(clock),
@@ -31,6 +31,8 @@ ArchiveGate::ArchiveGate(const NodeConfig& config, const meta::Placement& placem
       shards_(shards),
       proposals_(proposals) {
   progress_.is_working = config.is_archived;
+  progress_.data = config.data;
+  leadership_.set_data_in_doubt(config.data != DataState::Trusted);
 }
 
 // Otherwise a shard that changes its leader just before each round would never be confirmed.
@@ -88,8 +90,18 @@ bool ArchiveGate::is_archived(ShardId shard, RaftIndex index) const {
 }
 
 void ArchiveGate::set_progress(ArchiveProgress progress) {
+  for (const Shard* shard : shards_.held()) {
+    if (shard->led() && !may_propose(*shard)) shards_.touch(shard->id);
+  }
   progress_ = std::move(progress);
+  leadership_.set_data_in_doubt(progress_.data != DataState::Trusted);
   std::erase_if(waits_, [this](const auto& wait) { return is_archived(wait.first, wait.second.index); });
+}
+
+// The second condition covers a new leader until the next round has compared its log.
+bool ArchiveGate::may_propose(const Shard& shard) const {
+  if (progress_.data != DataState::Trusted) return false;
+  return !progress_.is_binding || !is_archived(shard.id, shard.replica.last_index().next());
 }
 
 bool ArchiveGate::delays(Now now, const Shard& shard, NodeId puller, RaftIndex index, Outputs& out) {

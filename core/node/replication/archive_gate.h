@@ -4,6 +4,8 @@
 // free of gaps. A replica that installs a snapshot has no log below it, and may lead next. A snapshot is therefore
 // served only once the archive has reached it. The backup must never stop chat, so the wait is short, and is skipped if
 // the archive is failing or the shard needs the waiting replica for its majority.
+//
+// Finally, it keeps a leader from extending a log that may contradict the archive (core/backup/data_check.h).
 #pragma once
 
 #include <map>
@@ -27,7 +29,7 @@ class ArchiveGate {
   static constexpr Duration wait_max = seconds(10);
 
   ArchiveGate(const NodeConfig& config, const meta::Placement& placement, const ClockGuard& clock,
-              const Leadership& leadership, Shards& shards, Proposals& proposals);
+              Leadership& leadership, Shards& shards, Proposals& proposals);
 
   void leads(const Shard& shard, Outputs& out) const;  // from now on
   void request_confirmations(Now now, Outputs& out);
@@ -35,6 +37,7 @@ class ArchiveGate {
   [[nodiscard]] std::vector<ReplicaPosition> positions(Now now) const;
 
   void set_progress(ArchiveProgress progress);
+  [[nodiscard]] bool may_propose(const Shard& shard) const;
   // Returns true if the snapshot at `index` must not be sent to `puller` yet.
   [[nodiscard]] bool delays(Now now, const Shard& shard, NodeId puller, RaftIndex index, Outputs& out);
   void check_invariants() const;
@@ -50,7 +53,7 @@ class ArchiveGate {
   const NodeConfig& config_;
   const meta::Placement& placement_;
   const ClockGuard& clock_;
-  const Leadership& leadership_;
+  Leadership& leadership_;
   Shards& shards_;
   Proposals& proposals_;
   ArchiveProgress progress_;

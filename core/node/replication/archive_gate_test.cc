@@ -41,6 +41,23 @@ TEST(ArchiveGate, an_archive_that_hangs_delays_a_replica_only_briefly) {
   EXPECT_GT(town.taken(), 0U);
 }
 
+TEST(ArchiveGate, a_leader_acknowledges_nothing_while_its_data_is_in_doubt) {
+  const std::vector<RaftIndex> ahead(2, RaftIndex(1'000'000));
+  for (const ArchiveProgress& doubt :
+       {ArchiveProgress{{}, true, DataState::Checking}, ArchiveProgress{{}, false, DataState::Held},
+        ArchiveProgress{ahead, true, DataState::Trusted, true}}) {
+    Town town;
+    const testing::Client phone = town.world.connect(1, town.ana);
+    for (const std::size_t node : {1U, 2U, 3U}) town.world.input(node, doubt);
+    town.chat(phone, 1);
+    town.world.run_for(milliseconds(500));
+    EXPECT_EQ(town.accepted(phone), 0U);
+    for (const std::size_t node : {1U, 2U, 3U}) town.world.input(node, ArchiveProgress{ahead});
+    town.world.run_for(milliseconds(200));
+    EXPECT_EQ(town.accepted(phone), 1U);
+  }
+}
+
 TEST(ArchiveGate, only_a_leader_with_a_majority_is_confirmed_even_if_its_shard_was_idle) {
   testing::Nodes world(3, {1});
   world.run_for(seconds(5));

@@ -70,6 +70,8 @@ class ObjectStore {
   // Whether this process may write and delete, as last checked. It waits briefly for the first check, and
   // returns Aborted if that is still pending.
   [[nodiscard]] virtual absl::Status write_permit() const { return absl::OkStatus(); }
+  // Whether that check is pending because this node may still run elsewhere.
+  [[nodiscard]] virtual bool awaits_lease() const { return false; }
   // In the place of what had that name.
   virtual absl::Status put(const std::string& name, const ObjectBytes& bytes) = 0;
   [[nodiscard]] virtual absl::StatusOr<ObjectSeen> look(const std::string& name) = 0;

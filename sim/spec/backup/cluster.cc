@@ -83,7 +83,7 @@ Cluster::Cluster(Dice& dice) {
   };
   settings.cluster = "specified";
   settings.shards = {static_cast<std::uint32_t>(dice.roll(1, 4))};
-  settings.seat = 1;
+  settings.seat.current = 1;
   settings.file_name = &MemoryDestination::file_name;
   settings.archive_interval = milliseconds(interval_ms);
   settings.snapshot_interval = intervals(20, 120);

@@ -13,7 +13,8 @@ void check_impostor(Cluster copy, Dice& dice) {
   backup::OtherBackups others = backup::OtherBackups::None;
   absl::StatusCode code = absl::StatusCode::kFailedPrecondition;
   bool is_newcomer = false;
-  if (const std::uint64_t kind = dice.roll(0, 5); kind == 0) {
+  bool is_held = false;
+  if (const std::uint64_t kind = dice.roll(0, 6); kind == 0) {
     who = "another cluster with the same name";
     copy.identity.set_id(std::string(identity::id_bytes, 'b'));
     process.binding.reset();
@@ -21,7 +22,7 @@ void check_impostor(Cluster copy, Dice& dice) {
     others = backup::OtherBackups::OfThisName;
   } else if (kind == 1 && copy.destination.marker == backup::Layout::Bundles) {
     who = "a server with a copy of the data directory";
-    ++copy.settings.seat;
+    ++copy.settings.seat.current;
     code = absl::StatusCode::kUnavailable;
   } else if (kind == 2) {
     who = "a new node at a destination without its history";
@@ -35,11 +36,21 @@ void check_impostor(Cluster copy, Dice& dice) {
     who = "an upgraded node at a bare mount point";
     process.binding = backup::bind_destination(std::nullopt, "memory", true);
     copy.destination = {};
+  } else if (kind == 6) {
+    who = "a member that has started empty";
+    is_held = true;
+    process.binding.reset();
+    copy.destination = {};
+    backup::format::Member& place = *copy.destination.other_heads.emplace_back().mutable_member();
+    place.set_data_dir("/data");
+    copy.settings.member = place;
   } else if (kind == 4 && stored.snapshots.back().index < log.entries.size()) {
     who = "a server that was rolled back and has caught up with other entries";
     log.entries.back().command += "other";
+    is_held = copy.destination.get(backup::claim_path).ok();
   } else {
     log.entries.pop_back();
+    is_held = copy.destination.get(backup::claim_path).ok();
   }
   copy.start(process);
   const std::uint64_t writes = copy.destination.writes;
@@ -51,6 +62,7 @@ void check_impostor(Cluster copy, Dice& dice) {
       process.archiver->finish(copy.now, backup::LaneId::Archive, copy.perform(process, *operation, copy.destination));
     const backup::Report& report = process.archiver->report();
     require(copy.destination.writes == writes, who, " writes to the destination");
+    require((process.archiver->progress().data == DataState::Held) == is_held, who, is_held ? " serves" : " is held");
     require(report.archive_error.code() == code && report.other_backups == others, who, " reports ",
             report.archive_error.ToString());
   }

@@ -115,7 +115,7 @@ void Monitor::check_head(const backup::PutObject& put) {
   if (first_head_ms_ == 0) first_head_ms_ = now_ms();
   backup::format::StreamHead expected;
   expected.set_time_ms(now_ms());
-  expected.set_seat(cluster_.settings.seat);
+  expected.set_seat(cluster_.settings.seat.current);
   expected.set_identity(cluster_.identity.id());
   for (const Process& member : cluster_.processes) {
     expected.add_members(member.node);

@@ -113,22 +113,20 @@ TEST_F(FaultyDisk, each_node_in_turn_hands_its_shards_over_while_its_syncs_are_s
   finish();
 }
 
-TEST_F(FaultyDisk, a_disk_that_hangs_ends_its_process_within_half_a_minute_and_the_others_go_on) {
+TEST_F(FaultyDisk, a_disk_that_hangs_only_pauses_its_node_and_the_others_go_on) {
   NodeProcess& node = cluster_.node(1);
   const auto begin = Clock::now();
-  node.disk().delay_syncs(120'000);
+  node.disk().delay_syncs(35'000);
   phones_.note(1, "syncs hang");
   // No sync returns, so these acknowledgements cannot have waited for this disk.
   EXPECT_TRUE(every_phone_sends(phones_));
-  EXPECT_TRUE(node.is_running()) << "the others took over only after it had exited";
-  EXPECT_TRUE(phones_.run_until([&] { return !node.is_running(); }, begin + seconds(32) - Clock::now()))
-      << node.log_tail();
-  phones_.note(1, "stopped");
-  EXPECT_EQ(node.exit_code(), 74) << node.log_tail();
+  phones_.run_for(seconds(30));
+  node.disk().delay_syncs(0);
+  phones_.note(1, "syncs return");
+  EXPECT_TRUE(phones_.run_until([&] { return cluster_.stat(1, "shards_led") > 0; }, seconds(120))) << node.log_tail();
   const std::vector<milliseconds> waits = waits_since(begin);
   ASSERT_GT(waits.size(), devices * 10) << "the others went on";
   EXPECT_LT(waits.back(), seconds(5)) << "it hands over after 2 s";
-  disks_.take_back(1);
   finish();
 }
 

@@ -68,7 +68,7 @@ def check_restore(site: Installation, chat: Chat) -> None:
 
     # The manual's steps fail if the restore was skipped.
     site.start()
-    wait_for("the empty nodes to notice", lambda: re.search("started empty|belongs to another cluster", site.log(0)))
+    wait_for("the empty nodes to notice", lambda: "does not serve, because it has started empty" in site.log(0))
     run(*site.interpret(shlex.split(site.commands("Serve again")[-1])), fails=True)
     stop_serving(site)
     assert "is not empty" in run(*restore_command(site, 0), fails=True)

@@ -87,10 +87,10 @@ class Service:
         wait_for("the backup continues", is_covered, 180)
         return time.time() - began
 
-    def check_backup_is_prompt(self) -> None:
+    def check_backup_is_prompt(self, limit_s: int) -> None:
         delay_s = self.wait_for_backup()
         print(f"The backup continued after {delay_s:.0f} s.", flush=True)
-        assert delay_s <= BACKUP_DELAY_S_MAX, f"the backup continued after {delay_s:.0f} s, but the limit is {BACKUP_DELAY_S_MAX} s"
+        assert delay_s <= limit_s, f"the backup continued after {delay_s:.0f} s, but the limit is {limit_s} s"
 
     def check_journal(self, since: float) -> None:
         """Neither the server nor systemd has warned about the unit since that Unix time."""

@@ -15,6 +15,10 @@ export interface components {
       seq: number;
       time_ms: number;
     };
+    AcceptedDataLoss: {
+      needs_new_destination: boolean;
+      nodes: number[];
+    };
     Account: {
       application?: components['schemas']['User'];
       created_ms: number;
@@ -169,6 +173,7 @@ export interface components {
       cells: components['schemas']['ClusterCell'][];
       clock_unconfirmed: boolean;
       cluster: string;
+      config_file?: string;
       feature_level: number;
       held_here: number;
       identity?: string;
@@ -487,6 +492,7 @@ export interface components {
       expects_history?: boolean;
       history: string;
       key_file: string;
+      member?: string;
       object_names?: string;
       object_store: string;
       object_store_ca: string;
@@ -816,6 +822,7 @@ export interface components {
   pathItems: never;
 }
 export type Accepted = components['schemas']['Accepted'];
+export type AcceptedDataLoss = components['schemas']['AcceptedDataLoss'];
 export type Account = components['schemas']['Account'];
 export type AccountPage = components['schemas']['AccountPage'];
 export type Attachment = components['schemas']['Attachment'];

@@ -1,0 +1,37 @@
+#include "core/backup/succession.h"
+
+#include <algorithm>
+
+namespace chasqui::backup {
+
+identity::Lease lease_of(const format::StreamHead& head) {
+  const std::int64_t interval_ms = std::clamp<std::int64_t>(head.watermarks().interval_ms(), 1'500, 86'400'000);
+  return {head.time_ms(), milliseconds(2 * interval_ms)};
+}
+
+WriterWatch::Verdict WriterWatch::observe(Now now, const NewestHeads& heads) {
+  Verdict verdict;
+  for (const auto& [node, head] : heads) {
+    if (head.is_last()) continue;
+    const identity::Presence presence = watches_[node].observe(now, lease_of(head));
+    if (presence == identity::Presence::Duplicate) verdict.running.push_back(node);
+    if (presence == identity::Presence::Unknown) verdict.unknown.push_back(node);
+  }
+  return verdict;
+}
+
+bool is_rival(const format::Successor& own, const std::set<std::string>& unfinished, const format::Successor& other) {
+  if (other.id() == own.id() || unfinished.contains(other.id())) return false;
+  // A restore needs an empty data directory, so an earlier successor in the same place is gone.
+  return !own.is_restore() || !std::ranges::equal(own.nodes(), other.nodes());
+}
+
+NewestHeads last_members(NewestHeads heads) {
+  const auto newest = std::ranges::max_element(heads, {}, [](const auto& one) { return one.second.time_ms(); });
+  if (newest == heads.end()) return heads;
+  const std::set<std::uint64_t> members(newest->second.members().begin(), newest->second.members().end());
+  std::erase_if(heads, [&](const auto& one) { return !one.second.has_member() || !members.contains(one.first); });
+  return heads;
+}
+
+}  // namespace chasqui::backup

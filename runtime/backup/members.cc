@@ -1,0 +1,69 @@
+#include "runtime/backup/members.h"
+
+#include <unistd.h>
+
+#include <array>
+#include <filesystem>
+#include <functional>
+#include <set>
+
+#include "net/address.h"
+#include "runtime/config/shared_settings.h"
+
+namespace chasqui::backup {
+
+format::Member place_of_directory(const std::string& data_dir) {
+  format::Member member;
+  std::array<char, 256> host{};
+  if (::gethostname(host.data(), host.size() - 1) == 0) member.set_host(host.data());
+  // Symbolic links stay unresolved, because the target of one may be the disk that is missing.
+  std::error_code ignored;
+  member.set_data_dir((std::filesystem::absolute(data_dir, ignored) / "").lexically_normal().parent_path().string());
+  return member;
+}
+
+format::Member describe_member(const Config& config) {
+  format::Member member = place_of_directory(config.data_dir);
+  member.set_listen(config.listen);
+  if (const absl::StatusOr<Endpoint> endpoint = parse_endpoint(config.listen); endpoint.ok())
+    member.set_is_listen_unique(!endpoint->address().is_unspecified() && !endpoint->address().is_loopback());
+  for (const SharedSetting& setting : shared_settings_of(config)) {
+    if (setting.is_default) continue;
+    format::Member::Setting& recorded = *member.add_settings();
+    recorded.set_key(setting.key);
+    recorded.set_value(setting.value);
+  }
+  return member;
+}
+
+absl::StatusOr<NewestHeads> read_newest_heads(const Repository& history) {
+  CHASQUI_ASSIGN(names, history.list(catalog_folder));
+  std::set<StreamName, std::greater<>> streams;
+  for (const std::string& name : names) {
+    if (const std::optional<StreamName> stream = StreamName::of_head(name)) streams.insert(*stream);
+  }
+  NewestHeads heads;
+  for (const StreamName& stream : streams) {
+    if (heads.contains(stream.node)) continue;
+    absl::StatusOr<format::StreamHead> head = history.read<format::StreamHead>(stream.head_path());
+    if (absl::IsDataLoss(head.status())) continue;
+    CHASQUI_TRY(head.status());
+    head->clear_page();
+    if (is_time(head->time_ms())) heads[stream.node] = *std::move(head);
+  }
+  return heads;
+}
+
+absl::StatusOr<std::vector<format::StreamHead>> read_all_heads(const Repository& root) {
+  CHASQUI_ASSIGN(names, root.histories());
+  std::vector<format::StreamHead> all;
+  for (const std::string& name : names) {
+    const absl::StatusOr<Repository> history = root.open_history(name);
+    const absl::StatusOr<NewestHeads> heads = history.ok() ? read_newest_heads(*history) : history.status();
+    if (absl::IsUnavailable(heads.status()) || absl::IsCancelled(heads.status())) return heads.status();
+    for (const auto& [node, head] : heads.value_or(NewestHeads())) all.push_back(head);
+  }
+  return all;
+}
+
+}  // namespace chasqui::backup
