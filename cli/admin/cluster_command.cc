@@ -177,16 +177,22 @@ void print_status(const json::object& status) {
   std::fflush(stdout);
   for (const std::string& warning : status_warning_texts(status))
     std::fprintf(stderr, "warning: %s\n", printable(warning).c_str());
-  if (const json::object* step = object_at(status, "next_step")) {
-    std::fprintf(stderr, "next step: %s:\n  %s\n", printable(string_at(*step, "message")).c_str(),
-                 printable(string_at(*step, "command")).c_str());
+  for (const auto& [member, label] : {std::pair("next_step", "next step"), std::pair("later_step", "after that")}) {
+    if (const json::object* step = object_at(status, member)) {
+      std::fprintf(stderr, "%s: %s:\n  %s\n", label, printable(string_at(*step, "message")).c_str(),
+                   printable(string_at(*step, "command")).c_str());
+    }
   }
 }
 
 void add_conclusions(json::object& status, const std::string& data_directory) {
   status.insert_or_assign("without_majority", shards_without_majority(status));
-  if (const std::optional<NextStep> step = next_step(status, data_directory))
-    status["next_step"] = {{"code", step->code}, {"message", step->message}, {"command", step->command}};
+  const auto add = [&status](const char* member, const NextStep& step) {
+    status[member] = {{"code", step.code}, {"message", step.message}, {"command", step.command}};
+  };
+  const std::optional<NextStep> step = next_step(status, data_directory);
+  if (step) add("next_step", *step);
+  if (step && step->precedes_recovery) add("later_step", recovery_step(status, data_directory));
 }
 
 std::string invited(const json::object& answer) {

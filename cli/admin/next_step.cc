@@ -10,6 +10,53 @@
 #include "core/base/shell_word.h"
 
 namespace chasqui::cli {
+namespace {
+
+// An older server does not report its configuration file.
+std::string config_option(const boost::json::object& status) {
+  const std::string file = status.contains("config_file") ? string_at(status, "config_file") : "FILE";
+  return file.empty() ? "" : " --config " + shell_word(file);
+}
+
+// Returns a missing node that is not being drained, although it has a replica of a shard that still has its majority.
+std::optional<std::uint64_t> find_drainable(const boost::json::object& status,
+                                            const std::vector<std::uint64_t>& missing) {
+  std::set<std::uint64_t> repairable;
+  for (const boost::json::value& place : status.at("places").as_array()) {
+    std::vector<std::uint64_t> lost;
+    for (const boost::json::value& holder : place.as_array()) {
+      if (const auto node = holder.to_number<std::uint64_t>(); std::ranges::count(missing, node) > 0)
+        lost.push_back(node);
+    }
+    if (2 * lost.size() < place.as_array().size()) repairable.insert(lost.begin(), lost.end());
+  }
+  for (const boost::json::object& process : objects_at(status, "processes")) {
+    const std::uint64_t node = number_at(process, "process");
+    if (repairable.contains(node) && string_at(process, "standing") == "serves") return node;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+NextStep recovery_step(const boost::json::object& status, const std::string& data_directory) {
+  const std::string config = config_option(status);
+  NextStep step{"recover", "If that data is permanently lost, stop all nodes, and run",
+                absl::StrCat("chasqui cluster recover --dry-run", config, " --data-dir ",
+                             data_directory.empty() ? "DIR" : shell_word(data_directory))};
+  std::vector<std::uint64_t> others;
+  for (const boost::json::object& process : objects_at(status, "processes")) {
+    if (string_at(process, "state") != "linked") continue;
+    const std::uint64_t node = others.emplace_back(number_at(process, "process"));
+    if (!config.empty()) absl::StrAppend(&step.command, " --config CONFIG_OF_NODE_", node);
+    absl::StrAppend(&step.command, " --data-dir DATA_OF_NODE_", node);
+  }
+  if (!others.empty()) {
+    step.message = absl::StrCat("If that data is permanently lost, stop all nodes, copy or mount the data of ",
+                                number_list("node", others, 5), " on this machine, and run this once, only here");
+  }
+  return step;
+}
 
 std::optional<NextStep> next_step(const boost::json::object& status, const std::string& data_directory) {
   const std::string here = data_directory.empty() ? "" : " --data-dir " + shell_word(data_directory);
@@ -22,7 +69,10 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
       for (const std::uint64_t node : numbers_at(warning, "nodes")) running.insert(node);
     }
     if (string_at(warning, "code") == "started_empty")
-      return step("advise", " --config FILE", "Unless this server is meant to be new, stop it, and run");
+      return step("advise", config_option(status), "Unless this server is meant to be new, stop it, and run");
+    if (string_at(warning, "code") == "wrong_data")
+      return step("advise", config_option(status),
+                  "Unless you accept that loss, stop the node that does not serve, and run there");
     // Nodes that refuse this one are running, and may be the ones with the right data.
     if (string_at(warning, "code") != "refused_by_peer") continue;
     return NextStep{
@@ -58,15 +108,24 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
   }
   const std::string start =
       absl::StrCat("Start ", number_list("node", missing, 5), " with the original data if you can. ");
-  if (number_at(status, "without_majority") > 0) {
-    if (missing.empty() && !running.empty()) return std::nullopt;
-    return step("recover", " --dry-run --config FILE",
-                start + "If they are running, check the network. " +
-                    "If that data is permanently lost, stop all nodes, and name each survivor in");
-  }
   const std::vector<std::uint64_t> with_map = numbers_at(status, "map_at");
   const auto is_missing = [&missing](std::uint64_t node) { return std::ranges::count(missing, node) > 0; };
-  if (!with_map.empty() && 2 * std::ranges::count_if(with_map, is_missing) >= std::ssize(with_map))
+  const bool is_map_lost = !with_map.empty() && 2 * std::ranges::count_if(with_map, is_missing) >= std::ssize(with_map);
+  if (number_at(status, "without_majority") > 0) {
+    if (missing.empty() && !running.empty()) return std::nullopt;
+    NextStep next = recovery_step(status, data_directory);
+    if (const auto node = serving >= 3 ? find_drainable(status, missing) : std::nullopt) {
+      const std::string why =
+          "Otherwise, first give the shards that still work their third replica back, without downtime";
+      next = is_map_lost ? step("rescue", " --dry-run",
+                                why + ". That needs the cluster map, so run this on the lowest-numbered running node")
+                         : step("drain", absl::StrCat(" ", *node), why + ", with");
+      next.precedes_recovery = true;
+    }
+    next.message = start + "If they are running, check the network. " + next.message;
+    return next;
+  }
+  if (is_map_lost)
     return step("rescue", " --dry-run",
                 start + "If that data is permanently lost, run this on the lowest-numbered running node");
   if (missing.empty() && !all.empty() && all.size() < 3 && !string_at(all.front(), "address").empty())
@@ -85,7 +144,9 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
                 absl::StrCat("Check that the disk of node", node, " is mounted. If its data is permanently lost, run"));
   const std::string if_lost = absl::StrCat(start, "If node", node, " is permanently lost, ");
   if (process.contains("holds") && number_at(process, "holds") == 0 && std::ranges::count(with_map, number) == 0)
-    return step("remove", node, if_lost + "run");
+    return step("remove", node,
+                string_at(process, "standing") == "drains" ? absl::StrCat("Node", node, " is drained. Remove it with")
+                                                           : if_lost + "run");
   if (string_at(process, "standing") == "drains")
     return step("status", "",
                 absl::StrCat("The shards of node", node, " are being copied to other nodes. Wait, and run"));

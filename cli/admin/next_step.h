@@ -12,10 +12,13 @@ struct NextStep {
   std::string code;     // for scripts
   std::string message;  // the situation, which ends by introducing the command
   std::string command;
+  bool precedes_recovery = false;  // it protects the other shards until the operator can run recovery_step()
 };
 
 // `status` is the admin socket's response to `cluster`, with the member `without_majority`. `data_directory` is empty
 // if the status comes from another machine. Returns nullopt if nothing needs to be done.
 [[nodiscard]] std::optional<NextStep> next_step(const boost::json::object& status, const std::string& data_directory);
+// The recovery from all nodes that are running.
+[[nodiscard]] NextStep recovery_step(const boost::json::object& status, const std::string& data_directory);
 
 }  // namespace chasqui::cli

@@ -7,6 +7,7 @@
 #include <CLI/CLI.hpp>
 #include <chrono>
 #include <cstdio>
+#include <filesystem>
 #include <iostream>
 #include <optional>
 #include <string>
@@ -208,6 +209,9 @@ int run(Options& options) {
   if (!config.ok()) {
     return refuse(2, config.status());
   }
+  if (!options.config_file.empty()) config->file = std::filesystem::absolute(options.config_file).string();
+  config->is_rehearsal = ::access((config->data_dir + "/" + rehearsal_file).c_str(), F_OK) == 0;
+  if (config->is_rehearsal) config->backup_destination.clear();
   logging::start(config->log_format, config->log_level);
   for (const std::string& name : environment->unknown_names()) {
     logging::log(logging::Level::Warn, "ignoring an environment variable that matches no configuration key",
@@ -215,7 +219,8 @@ int run(Options& options) {
   }
 
   if (!options.inherited_file.empty()) {
-    logging::log(logging::Level::Info, "this node's defaults are the settings that it received when it joined",
+    logging::log(logging::Level::Info,
+                 "this node's defaults are the settings that it received when it joined or was restored",
                  {{"file", options.inherited_file}});
   }
   if (options.is_config_empty) {
@@ -276,8 +281,9 @@ int run(Options& options) {
   return serve(*config, *std::move(tls), *std::move(peer_tls), *std::move(integrations));
 }
 
-absl::StatusOr<Config> load_file(const std::string& file) {
+absl::StatusOr<Config> load_file(const std::string& file, const std::string& data_dir) {
   Options options;
+  if (!data_dir.empty()) options.data_dir = data_dir;
   options.config_file = file;
   const auto environment = ConfigEnvironment::read(environ);
   return environment.ok() ? load(options, *environment) : environment.status();

@@ -38,6 +38,10 @@ void add_rebuild_options(CLI::App& command, Arguments& args) {
   command.add_flag("--dry-run", args.is_dry_run, "Show the plan without changing anything");
   command.add_flag("--ignore-damage", args.ignores_damage,
                    "Work around damaged backup files, and report what is lost with them");
+  command.add_flag("--discard-running-nodes", args.discards_running_nodes,
+                   "Continue although nodes of the old cluster still run. What they accept is lost");
+  command.add_flag("--allow-second-cluster", args.allows_second_cluster,
+                   "Continue although the cluster was already recovered or restored elsewhere");
 }
 
 void add_backup_commands(CLI::App& app, Arguments& args, Run& run) {
@@ -137,6 +141,8 @@ void add_backup_commands(CLI::App& app, Arguments& args, Run& run) {
       ->type_name("NAME")
       ->transform(tidy)
       ->needs("--address");
+  restore->add_flag("--rehearsal", args.is_rehearsal,
+                    "Create a copy for testing, which sends no webhooks or push notifications and makes no backups");
   add_rebuild_options(*restore, args);
 }
 
@@ -204,12 +210,29 @@ void add_recover_options(CLI::App& app, Arguments& args) {
   add_location(app, args);
 }
 
+// Released versions accept these combinations, so they are not errors.
+void warn_of_idle_options(const CLI::App& app, Job& job) {
+  const CLI::App& command = app.get_subcommands().empty() ? app : *app.get_subcommands().front();
+  const auto warn_if = [&](bool is_idle, const char* name, const char* cause) {
+    const CLI::Option* option = command.get_option_no_throw(name);
+    if (is_idle && option != nullptr && option->count() > 0) job.warn(std::string(name) + " has no effect " + cause);
+  };
+  const Arguments& args = job.args;
+  warn_if(args.at.empty() && args.backup == 0, "--skip-deletions",
+          "without --at or --backup, unless the archive has a gap: pass a time before the deletion");
+  warn_if(args.ignores_backup || args.location.url.empty(), "--ignore-damage", "without a backup");
+  warn_if(args.location.url.empty(), "--key-file", "without a backup");
+  const bool uses_s3 = args.location.is_s3() || args.parallel.find("://") != std::string::npos;
+  for (const char* name : {"--s3-keys", "--s3-region", "--s3-ca", "--s3-proxy"})
+    warn_if(!uses_s3, name, "unless the command is given the URL of an S3 bucket");
+}
+
 }  // namespace
 
 int run_command(int argc, const char* const* argv, const LoadConfig& load_config) {
   CLI::App app;
   Arguments args;
-  args.load_config = load_config;
+  args.config_loader = load_config;
   Run run = &run_recover;
   if (const std::string_view name = argv[0]; name == "backup") {
     add_backup_commands(app, args, run);
@@ -228,8 +251,10 @@ int run_command(int argc, const char* const* argv, const LoadConfig& load_config
     return app.exit(error) == 0 ? 0 : 2;
   }
   absl::Status status = prepare_process();
-  if (status.ok() && (run == &run_restore || run == &run_advise)) status = use_configured_backup(args);
+  if (status.ok() && (run == &run_restore || run == &run_advise || run == &run_recover))
+    status = use_configured_backup(args);
   Job job(std::move(args));
+  if (status.ok()) warn_of_idle_options(app, job);
   try {
     if (status.ok()) status = run(job);
   } catch (const std::exception& error) {  // from std::filesystem or Boost

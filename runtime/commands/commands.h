@@ -10,8 +10,9 @@
 
 namespace chasqui::restore {
 
-// Reads a configuration file, which may be unnamed, and the environment, as the server does.
-using LoadConfig = std::function<absl::StatusOr<Config>(const std::string& file)>;
+// Reads a configuration file, which may be unnamed, and the environment, as a server on `data_dir` does. If that is
+// empty, the configuration names the directory.
+using LoadConfig = std::function<absl::StatusOr<Config>(const std::string& file, const std::string& data_dir)>;
 
 // `argv[0]` is "backup", "recover" or "set-threads". Returns the exit code: 0 done, 1 failed, 2 invalid usage.
 [[nodiscard]] int run_command(int argc, const char* const* argv, const LoadConfig& load_config);

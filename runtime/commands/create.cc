@@ -11,6 +11,7 @@
 #include "net/admin_client.h"
 #include "net/clock.h"
 #include "runtime/backup/binding.h"
+#include "runtime/backup/members.h"
 #include "runtime/backup/object_operations.h"
 #include "runtime/backup/writer.h"
 #include "runtime/base/background_priority.h"
@@ -107,6 +108,12 @@ absl::Status upload_local_shards(Job& job, const std::string& data_dir, const js
     job.warn(absl::StrCat(
         writer.lost_files(),
         " attachments are missing or damaged on this node and are not in the backup: run chasqui cluster verify"));
+  }
+  if (backup::format::StreamHead creator;
+      info.contains("member") &&
+      creator.mutable_member()->ParseFromString(absl::HexStringToBytes(field(info, "member")))) {
+    creator.set_time_ms(now().wall.ms);
+    CHASQUI_TRY(history.put(backup::creator_path, creator.SerializeAsString()));
   }
   return backup::try_to_complete(history, backup);
 }

@@ -14,9 +14,9 @@ constexpr std::uint64_t record_bytes_max = 64 << 20;
 
 // The file's first line identifies the command. The result follows as JSON.
 std::string first_line_of(const Arguments& args) {
-  std::string command =
-      absl::StrCat(args.location.url, "\n", args.parallel, "\n", args.history, "\n", args.at, "\n", args.backup, " ",
-                   args.skips_deletions, " ", args.nodes, " ", args.address, " ", args.zone, " ", args.region);
+  std::string command = absl::StrCat(args.location.url, "\n", args.parallel, "\n", args.history, "\n", args.at, "\n",
+                                     args.backup, " ", args.skips_deletions, " ", args.nodes, " ", args.address, " ",
+                                     args.zone, " ", args.region, args.is_rehearsal ? " rehearsal" : "");
   if (const auto config = args.load_config(args.configs.empty() ? "" : args.configs.front()); config.ok()) {
     absl::StrAppend(&command, " ", config->cluster_id, " ", config->node_id, " ", config->nodes_per_process);
     for (const PeerEntry& peer : config->peers) absl::StrAppend(&command, " ", peer.node);

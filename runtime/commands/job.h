@@ -38,7 +38,14 @@ struct Arguments {
   bool ignores_backup = false;
   bool starts_new_archive = false;
   bool are_lost_nodes_stopped = false;
-  LoadConfig load_config;
+  bool discards_running_nodes = false;
+  bool allows_second_cluster = false;
+  bool is_rehearsal = false;
+  LoadConfig config_loader;
+
+  [[nodiscard]] absl::StatusOr<Config> load_config(const std::string& file, const std::string& data_dir = "") const {
+    return config_loader(file, data_dir);
+  }
 };
 
 using backup::format_time;

@@ -15,6 +15,7 @@
 #include "runtime/cluster/identity_file.h"
 #include "runtime/cluster/peer_memory.h"
 #include "runtime/commands/source.h"
+#include "runtime/commands/takeover.h"
 #include "runtime/config/cluster_plan.h"
 #include "runtime/operations/store_layout.h"
 #include "storage/blob_files.h"
@@ -83,6 +84,12 @@ class Recovery {
 
   absl::Status run() {
     CHASQUI_TRY(open_survivors());
+    if (other_members().empty())
+      return absl::FailedPreconditionError(
+          "every shard has a majority on these nodes, and the cluster has no others: start them");
+    Takeover takeover(job_, plan_takeover());
+    CHASQUI_TRY(takeover.check_is_only_successor());
+    CHASQUI_TRY(takeover.check_others_are_stopped());  // first, so that the backup has their last entries
     CHASQUI_TRY(open_backup());
     CHASQUI_TRY(choose_sources());
     job_.result["dry_run"] = job_.args.is_dry_run;
@@ -98,7 +105,14 @@ class Recovery {
           "--lost-nodes-are-stopped");
     }
     CHASQUI_TRY(build());
+    absl::Status is_alone = takeover.check_others_are_stopped();  // A node may have returned in the meantime.
+    if (is_alone.ok()) is_alone = takeover.announce();
+    if (!is_alone.ok()) {
+      remove_work();
+      return is_alone;
+    }
     CHASQUI_TRY(swap_in());
+    takeover.finish();
     job_.print("recovered: start the survivors, then add nodes with `chasqui cluster invite`");
     return absl::OkStatus();
   }
@@ -164,9 +178,36 @@ class Recovery {
 
   [[nodiscard]] HistoryEpoch old_epoch() const { return epochs_.empty() ? HistoryEpoch(1) : *epochs_.begin(); }
 
+  [[nodiscard]] std::vector<PeerProcess> other_members() const {
+    const Survivor& first = survivors_.front();
+    std::vector<PeerProcess> others =
+        map_.processes().empty() ? first.plan.others : others_of(first.plan.process, map_, first.config);
+    std::erase_if(others, [this](const PeerProcess& other) {
+      return other.is_removed || processes_.contains(other.process.value());
+    });
+    return others;
+  }
+
+  // The checks use the destination of the running cluster, even if the data comes from a copy or from no backup at all.
+  [[nodiscard]] Takeover::Plan plan_takeover() const {
+    const Survivor& first = survivors_.front();
+    Takeover::Plan plan{std::nullopt, backup::history_name(old_epoch(), format_.cluster), identity_, processes_};
+    plan.discarded = other_members();
+    plan.survivors = job_.args.data_dirs;
+    auto root = probe_destination(backup::location_of(first.config), plan.history, identity_);
+    if (!root.ok() && !job_.args.ignores_backup) root = probe_destination(job_.args.location, plan.history, identity_);
+    if (root.ok()) {
+      plan.root = *std::move(root);
+    } else {
+      job_.notice(absl::StrCat("without the backup (", root.status().message(),
+                               "), this command cannot detect a node behind a network partition, or a recovery on "
+                               "another machine. Run it only once, and name all survivors"));
+    }
+    return plan;
+  }
+
   absl::Status open_backup() {
-    const backup::Location location =
-        job_.args.location.url.empty() ? backup::location_of(survivors_.front().config) : job_.args.location;
+    const backup::Location& location = job_.args.location;
     if (location.url.empty() || job_.args.ignores_backup) return absl::OkStatus();
     CHASQUI_ASSIGN(root, job_.open_root(location));
     const auto history = root.open_history(backup::history_name(old_epoch(), format_.cluster));
@@ -277,8 +318,12 @@ class Recovery {
                         format_time(last_ms));
   }
 
-  absl::Status build() {
+  void remove_work() const {
     for (const Survivor& survivor : survivors_) std::filesystem::remove_all(survivor.work_dir());
+  }
+
+  absl::Status build() {
+    remove_work();
     const std::string work = survivors_.front().work_dir();
     CHASQUI_ASSIGN(all, NewStore::create(work + "/all", cells_, format_.cluster));
     CHASQUI_ASSIGN(latest, NewStore::create(work + "/latest", cells_, format_.cluster));

@@ -6,14 +6,18 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "core/backup/data_check.h"
 #include "core/restore/recovery.h"
 #include "net/clock.h"
 #include "runtime/backup/binding.h"
+#include "runtime/backup/members.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/commands/finished_restore.h"
 #include "runtime/commands/restore_directories.h"
 #include "runtime/commands/restore_steps.h"
+#include "runtime/commands/restored_settings.h"
 #include "runtime/commands/roster.h"
+#include "runtime/commands/takeover.h"
 #include "runtime/config/cluster_plan.h"
 #include "runtime/config/machine.h"
 #include "runtime/operations/store_layout.h"
@@ -69,7 +73,7 @@ absl::Status check_layout(const Arguments& args, const Config& config, ShardCoun
                                                    ": pass one for each entry of cluster.peers in --config, or restore "
                                                    "each node on its own machine with --nodes or --parallel"));
   }
-  if (!args.configs.empty() && config.shards != 0 && config.shards != shards.value) {
+  if ((!args.configs.empty() || is_parallel) && config.shards != 0 && config.shards != shards.value) {
     return absl::InvalidArgumentError(
         absl::StrCat("the backup has ", shards.value, " shards: set node.shards = ", shards.value));
   }
@@ -133,6 +137,32 @@ absl::Status check_exchange(Job& job) {
   return root.histories().status();
 }
 
+// A restore elsewhere is a copy. In a member's data directory, it replaces the cluster, because users will reach it.
+Takeover::Plan plan_replacement(Job& job, const backup::NewestHeads& members, Takeover::Plan plan) {
+  for (const auto& [node, head] : members) {
+    for (const std::string& directory : job.args.data_dirs) {
+      if (backup::is_same_place(backup::place_of_directory(directory), head.member())) plan.kept_nodes.insert(node);
+    }
+  }
+  if (plan.kept_nodes.empty() && !job.args.is_rehearsal &&
+      !backup::WriterWatch().observe(now(), members).unknown.empty())
+    job.notice(
+        "the original may still be running. For a test, pass --rehearsal, or the copy will send webhooks and push "
+        "notifications");
+  if (plan.kept_nodes.empty() || members.size() < 2) plan.root.reset();
+  return plan;
+}
+
+absl::Status configure_directories(Job& job, const SettingValues& settings) {
+  for (const std::string& directory : job.args.data_dirs) {
+    CHASQUI_TRY(install_settings(job, settings, directory));
+    if (job.args.is_rehearsal)
+      CHASQUI_TRY(
+          storage::write_file(directory, rehearsal_file, "Delete this file to put the server into production.\n"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status restore_on_one_machine(Job& job, const Request& request) {
   const wire::Cells& cells = request.source.cells();
   WorkStores work(request, nullptr);
@@ -187,9 +217,19 @@ absl::Status run_restore(Job& job) {
                                        : root.open_history(name));
   CHASQUI_ASSIGN(source, Source::open(job, history, point));
   CHASQUI_ASSIGN(parent, read_parent(history, name));
-  CHASQUI_ASSIGN(config, job.args.load_config(job.args.configs.empty() ? "" : job.args.configs.front()));
+  // No shared settings may be inherited here, neither from the configured data directory nor from an earlier attempt.
+  CHASQUI_ASSIGN(config, job.args.load_config(job.args.configs.empty() ? "" : job.args.configs.front(),
+                                              job.args.data_dirs.front() + "/work"));
   CHASQUI_TRY(check_layout(job.args, config, source.cells().first_count()));
   if (is_parallel) CHASQUI_TRY(check_exchange(job));
+  CHASQUI_ASSIGN(heads, backup::read_newest_heads(history));
+  const backup::NewestHeads members = backup::last_members(std::move(heads));
+  CHASQUI_ASSIGN(settings, find_missing_settings(job, history, members, config));
+  Takeover takeover(job, plan_replacement(job, members, {root, name, parent, {}}));
+  CHASQUI_TRY(takeover.check_others_are_stopped());
+  // The nodes of a restored cluster refuse strangers themselves.
+  const bool is_lone_server = !is_parallel && job.args.data_dirs.size() == 1;
+  if (is_lone_server) CHASQUI_TRY(takeover.check_is_only_successor());
   CHASQUI_ASSIGN(target, plan_target(job, config, source.cells()));
   std::vector<std::string> paths;
   for (const auto& [directory, plan] : target.plans) paths.push_back(directory);
@@ -214,12 +254,13 @@ absl::Status run_restore(Job& job) {
   job.result["resumed"] = resumes;
   if (resumes) job.print("resuming the interrupted restore");
   const Request request{root, source, point, target, name, parent};
-  absl::Status status;
+  absl::Status status = configure_directories(job, settings);
   // An object of the archive holds many shards, so a node of a parallel restore reads only parts of it.
   if (job.args.location.is_s3() && is_parallel) source.read_ahead();
-  if (job.args.location.is_s3() && !is_parallel) status = source.download_to(directories.downloads());
+  if (status.ok() && job.args.location.is_s3() && !is_parallel) status = source.download_to(directories.downloads());
   if (status.ok())
     status = is_parallel ? restore_in_parallel(job, request, resumes) : restore_on_one_machine(job, request);
+  if (status.ok() && is_lone_server) status = takeover.announce();
   CHASQUI_TRY(directories.end(status));
   for (const auto& [directory, plan] : target.plans)
     job.print(absl::StrCat("restored node ", plan.process.value(), ": start chasquid on ", directory));

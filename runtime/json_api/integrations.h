@@ -53,6 +53,7 @@ class Integrations {
   PushSender push_;
   LinkPreviewer previewer_;
   std::vector<std::string> origins_;  // http.public
+  const bool is_rehearsal_;
   SsoLog sso_log_;
 };
 

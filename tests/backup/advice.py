@@ -53,7 +53,7 @@ def advice_for_a_static_cluster(site):
     site.wait_for_archive()
 
     site.stop(2, 3, how=signal.SIGKILL)
-    recover = [site.write_config(1) if word == "FILE" else word for word in await_step(site, "recover")]
+    recover = await_step(site, "recover")
     assert "rescue" not in site.cluster(1, "status").stdout
     site.stop(1)
     assert "declared lost and removed: 2, 3" in site.run(*recover).stdout

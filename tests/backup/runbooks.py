@@ -52,6 +52,8 @@ def standalone_runbook(site):
     site.wait_for_archive()
     follow(site, "Check the recovery point")
     follow(site, "Restore an earlier time", point)
+    follow(site, "Rehearse a restore")
+    assert os.path.exists("rehearsal/REHEARSAL")
     follow(site, "Restore a standalone server")
     assert site.read("carla") == ["second", "third"]
     site.destroy()
