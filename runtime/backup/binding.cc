@@ -7,6 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/backup/history_guard.h"
+#include "runtime/base/call_with_timeout.h"
 #include "runtime/base/logging.h"
 #include "runtime/cluster/identity_file.h"
 #include "runtime/config/cluster_plan.h"
@@ -60,12 +61,14 @@ absl::Status check_configured_owner(const Config& config, const Repository& root
 std::string place_warning(const Location& location, const std::string& data_dir) {
   namespace fs = std::filesystem;
   if (location.url.empty() || location.is_s3()) return "";
-  std::error_code ignored;
-  const auto resolve = [&ignored](const std::string& path) {
+  const auto resolve = [](const std::string& path) {
+    std::error_code ignored;
     return (fs::weakly_canonical(fs::absolute(path, ignored), ignored) / "").string();
   };
   const std::string outer = resolve(data_dir);
-  if (outer.empty() || !resolve(location.url).starts_with(outer)) return "";
+  // A destination that hangs must not delay the start.
+  const auto inner = call_with_timeout(std::chrono::seconds(1), [resolve, url = location.url] { return resolve(url); });
+  if (outer.empty() || !inner || !inner->starts_with(outer)) return "";
   return absl::StrCat("The backup destination ", location.url,
                       " is inside the data directory, so losing or emptying that directory also destroys the backup. "
                       "Use another machine's storage.");

@@ -4,7 +4,6 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <filesystem>
-#include <future>
 #include <mutex>
 #include <thread>
 #include <utility>
@@ -15,6 +14,7 @@
 #include "net/clock.h"
 #include "runtime/backup/binding.h"
 #include "runtime/backup/members.h"
+#include "runtime/base/call_with_timeout.h"
 #include "runtime/base/parallel.h"
 #include "storage/durable_file.h"
 #include "storage/format.h"
@@ -146,18 +146,16 @@ absl::StatusOr<backup::Repository> probe_destination(const backup::Location& loc
                                                      const identity::Identity& owner) {
   if (location.url.empty()) return absl::NotFoundError("there is no backup.destination");
   CHASQUI_ASSIGN(root, backup::Repository::open(location));
-  std::packaged_task<absl::Status()> read([root = root, history, owner]() -> absl::Status {
+  const auto checked = call_with_timeout(std::chrono::seconds(10), [root = root, history, owner]() -> absl::Status {
     CHASQUI_ASSIGN(opened, root.open_history(history));
     CHASQUI_ASSIGN(found, backup::read_owner(opened));
     return found.claim ? identity::check_storage(owner, found) : absl::OkStatus();
   });
-  std::future<absl::Status> result = read.get_future();
-  std::thread(std::move(read)).detach();
-  if (result.wait_for(std::chrono::seconds(10)) != std::future_status::ready) {
+  if (!checked) {
     root.cancel();
     return absl::UnavailableError(location.url + " does not respond");
   }
-  CHASQUI_TRY(result.get());
+  CHASQUI_TRY(*checked);
   return root;
 }
 

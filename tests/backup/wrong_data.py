@@ -12,6 +12,7 @@ from pyharness.backup_site import backup_site, objects
 from pyharness.deployment import PASSWORD
 from pyharness.faulty_disk import FaultyDisk
 from pyharness.http_client import fetch
+from pyharness.hung_mount import hung_mount
 from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for
 from takeovers import joined_cluster
@@ -129,6 +130,15 @@ def silent_backup_only_delays_a_start(site):
         pathlib.Path("s3.keys").write_text("id\nsecret\n")
         site.extra_config = f'[backup]\ndestination = "http://{site.host}:{silent.getsockname()[1]}/backups"\ns3_keys = "s3.keys"\ns3_proxy = "none"\n'
         site.start_with_users()
+
+
+@scenario
+def silent_mount_only_delays_a_start(site):
+    site.archive_continuously()
+    with hung_mount("backups"):
+        site.start_with_users()
+        site.send("ana", "team", "during")
+    site.wait_for_archive()
 
 
 @scenario
