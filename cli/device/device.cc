@@ -37,12 +37,15 @@ absl::Status end_status(const client::Ended& ended) {
         "your messages are kept");
   }
   if (ended.is_unknown_device) {
-    return absl::UnauthenticatedError(
-        absl::StrCat("this device is logged out (", message,
-                     "). Either its login has expired, or the server does not know this device, for example after a "
-                     "restore. Run `chasqui login HANDLE` or `chasqui login --sso`; your messages are kept. If the "
-                     "operator confirms that a restore has lost your account, run `chasqui logout --force` and "
-                     "register again with --server"));
+    const std::string login = "`chasqui login HANDLE` or `chasqui login --sso`; your messages are kept";
+    if (ended.refusal == client::ErrorDetails::LOGIN_EXPIRED)
+      return absl::UnauthenticatedError(absl::StrCat("this device is logged out (", message, "). Run ", login));
+    return absl::UnauthenticatedError(absl::StrCat(
+        "the server does not know this device (", message,
+        "). If the URL leads to the wrong server, the login works again once that is fixed. After a restore, run ",
+        login,
+        ". If the operator confirms that a restore has lost your account, run `chasqui logout --force` and register "
+        "again with --server"));
   }
   if (ended.reason == client::GoAway::REVOKED) {
     const std::string fact = "this device is logged out";
