@@ -53,6 +53,7 @@ struct Connection {
   SessionId session;
   bool connecting = true;    // the device has asked, and not been answered
   bool refused = false;      // the answer will be no
+  bool is_foreign = false;   // it leads to another cluster instead of `node`
   bool device_open = false;  // the device believes in it
   bool node_open = false;    // the node does
   bool cut = false;          // nothing passes any more

@@ -139,6 +139,7 @@ void draw_more(Plan& plan, bool points_off) {
   Dice passwords(plan.seed, Concern::Password, 0);
   if (passwords.chance(300'000)) plan.knobs.mistype_ppm = 200'000;
   if (passwords.chance(100'000)) plan.knobs.busy_s = plan.seconds / 5;
+  if (passwords.chance(100'000)) plan.knobs.foreign_ppm = 200'000;
   if (points_off) return;
   if (plan.plan_class == PlanClass::Swarm) plan.knobs.maybe_ppm = 250'000;
   draw_few(plan);

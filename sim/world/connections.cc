@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/digest.h"
 #include "core/describe.h"
+#include "sim/world/foreign_server.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
@@ -66,13 +67,16 @@ void Connections::connect(Device& device) {
   const std::uint64_t id = connection->id;
   const bool hopeless = !device.network;
   connection->refused = hopeless;
+  connection->is_foreign = !healed() && !is_hostile(device.index) &&
+                           reaches_foreign_server(plan_, now(), noise(Concern::Servers, device.index, id << 32));
+  const bool is_for_node = !hopeless && !connection->is_foreign;
   all_.push_back(std::move(connection));
   Time delay = 2 * frame_delay(device);  // the handshakes of TCP and TLS
   const std::uint64_t bits = noise(Concern::Connect, device.index, id);
   if (plan_.plan_class == PlanClass::Swarm && !healed() && chance_ppm(bits, 50'000)) {
     delay += static_cast<Time>(below(mix(bits, bits), 5'000)) * millisecond;
   }
-  push(now() + delay, hopeless ? EventKind::ConnectAnswered : EventKind::ConnectArrives, 0, id);
+  push(now() + delay, is_for_node ? EventKind::ConnectArrives : EventKind::ConnectAnswered, 0, id);
 }
 
 void Connections::connect_arrives(Connection& connection) {
@@ -111,6 +115,7 @@ void Connections::connect_answered(Connection& connection) {
     }
   } else {
     connection.device_open = true;
+    device.client->set_server(listed_server(plan_, connection));
     device.client->connected(device.now(now()), outputs);
   }
   world_.devices.carry_out(device, outputs);
@@ -131,6 +136,10 @@ void Connections::read_stream(Connection& connection, StreamCheck& stream, const
 
 void Connections::send_up(Connection& connection, Time at, std::string bytes) {
   if (connection.cut) return;  // into the void
+  if (connection.is_foreign) {
+    if (std::string refusal = foreign_response(bytes); !refusal.empty()) send_down(connection, at, std::move(refusal));
+    return;
+  }
   if (plan_.knobs.codec == 0 || is_hostile(connection.device)) return put_up(connection, at, std::move(bytes));
   Dice dice = codec_dice(connection);
   for (std::string& piece : split_client_message(bytes, dice)) put_up(connection, at, std::move(piece));

@@ -187,4 +187,10 @@ backup::Result Cluster::perform(Process& process, backup::Operation& operation, 
   return result;
 }
 
+void Cluster::run_archive_round(Process& process, const backup::RoundRequest& request) {
+  process.archiver->request_round(now, request);
+  while (std::optional<backup::Operation> operation = process.archiver->take_operation(backup::LaneId::Archive))
+    process.archiver->finish(now, backup::LaneId::Archive, perform(process, *operation, destination));
+}
+
 }  // namespace chasqui::sim::spec::archive

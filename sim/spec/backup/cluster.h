@@ -60,6 +60,8 @@ struct Cluster {
   void pass_time(Dice& dice, std::int64_t duration_ms, std::uint64_t entries_max);
   [[nodiscard]] backup::RoundRequest request_of(const Process& process) const;
   [[nodiscard]] backup::Result perform(Process& process, backup::Operation& operation, MemoryDestination& target);
+  // Runs a whole round on a destination that works. The snapshots' lane stands still.
+  void run_archive_round(Process& process, const backup::RoundRequest& request);
 
   backup::Settings settings;
   identity::Identity identity;

@@ -57,9 +57,7 @@ void check_impostor(Cluster copy, Dice& dice) {
   for (int rounds = 2; rounds > 0; --rounds) {
     backup::RoundRequest request = copy.request_of(process);
     request.is_newcomer = is_newcomer;
-    process.archiver->request_round(copy.now, request);
-    while (std::optional<backup::Operation> operation = process.archiver->take_operation(backup::LaneId::Archive))
-      process.archiver->finish(copy.now, backup::LaneId::Archive, copy.perform(process, *operation, copy.destination));
+    copy.run_archive_round(process, request);
     const backup::Report& report = process.archiver->report();
     require(copy.destination.writes == writes, who, " writes to the destination");
     require((process.archiver->progress().data == DataState::Held) == is_held, who, is_held ? " serves" : " is held");

@@ -6,6 +6,7 @@
 #include "sim/spec/backup/commands.h"
 #include "sim/spec/backup/impostors.h"
 #include "sim/spec/backup/monitor.h"
+#include "sim/spec/backup/takeover.h"
 #include "sim/spec/mismatch.h"
 
 namespace chasqui::sim::spec::archive {
@@ -197,6 +198,7 @@ class BackupRunner {
     require(found && found->fatal.empty(), "`verify` fails");
     check_impostor(cluster_, dice_);
     if (has_harmed_objects()) return;
+    check_takeover(cluster_, dice_);
     require(found->copied.empty() && found->other.empty(), "`verify` warns although no object is harmed");
     for (int left = 4; left > 0; --left) check_harmed_object(cluster_, dice_);
   }
