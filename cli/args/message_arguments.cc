@@ -80,6 +80,7 @@ void add_contents(CLI::App& grammar, Options& options) {
   CLI::App* timer = add_command(grammar, options, Command::Timer, "timer",
                                 "Make a conversation's new messages disappear for everyone after a set time");
   add_who(*timer, options);
+  timer->add_flag("-y,--yes", options.chats.is_confirmed, "Do not ask to confirm a group that was named by a prefix");
   timer->add_option("TIME", options.words, "Time until messages disappear, such as 30s, 10m, 24h or 7d, or off")
       ->required()
       ->expected(1)

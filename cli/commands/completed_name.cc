@@ -16,12 +16,15 @@ namespace {
 // Returns how the question begins, or "" if the user can undo the command.
 std::string destructive_action(const Options& options) {
   if (options.command == Command::Delete) return "Delete this message in";
+  if (options.command == Command::Timer) return "Change when messages disappear in";
   if (options.command != Command::Group) return "";
   const GroupOptions& group = options.group;
   const std::string people = absl::StrJoin(group.people, ", ");
   if (group.action == "delete") return "Permanently delete";
   if (group.action == "leave") return "Leave";
   if (group.action == "remove") return absl::StrCat("Remove ", people, " from");
+  if ((group.action == "description" || group.action == "picture") && group.text.empty() && options.out.empty())
+    return absl::StrCat("Remove the ", group.action, " of");
   return group.action == "role" && group.text == "owner" ? absl::StrCat("Make ", people, " the owner of") : "";
 }
 

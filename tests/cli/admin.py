@@ -136,7 +136,8 @@ def group_deletion(site: Organization) -> None:
     site.open("beto")
     groups = {title: site.cli("beto", "group", "create", title, "ana").stdout.strip() for title in ("Sales", "Export", "Legal", "Board")}
     site.cli("beto", "send", "Sales", "prices")
-    for command in ("group delete Sa", "group leave Sa", "group remove Sa ana", "group role Sa ana owner", "delete Sa 2"):
+    for command in ("group delete Sa", "group leave Sa", "group remove Sa ana", "group role Sa ana owner", "delete Sa 2",
+                    "timer Sa 30s", "group description Sa", "group picture Sa"):
         site.on_terminal("beto", *command.split(), prompt='the group "Sales"?', answer=lambda _: "n", code=1)
     site.cli("ana", "group", "delete", "Sales", code=1)
     assert site.admin_objects("audit", "--action", "group.delete") == []
