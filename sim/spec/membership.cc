@@ -31,11 +31,21 @@ const Account* heir_of(const State& state, const GroupModel& group) {
   return unfit.contains(heir) ? nullptr : &state.accounts.at(heir);
 }
 
+void add_heir(State& state, const Account& heir, const ConversationId& id) {
+  const GroupModel& group = *state.model.group(id);
+  if (heir.is_deleted || group.is_member(heir.id)) return;
+  if (group.banned().contains(heir.id)) return audit_job(state, "group.add_failed", id, heir.handle());
+  client::GroupChange addition;
+  addition.mutable_add()->add_users(heir.id.value());
+  if (change_as(state, server_user, id, addition)) audit_job(state, "group.add", id, heir.handle());
+}
+
 bool leave_automatically(State& state, const Account& user, const ConversationId& id, UserId last_heir = {}) {
   const GroupModel& group = *state.model.group(id);
   if (!group.is_member(user.id)) return true;
   if (group.owner() == user.id) {
     const Account* heir = heir_of(state, group);
+    if (heir == nullptr && last_heir) add_heir(state, state.accounts.at(last_heir), id);
     if (heir == nullptr && group.is_member(last_heir)) heir = &state.accounts.at(last_heir);
     audit_job(state, heir == nullptr ? "group.remove_failed" : "group.owner", id,
               (heir == nullptr ? user : *heir).handle());

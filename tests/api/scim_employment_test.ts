@@ -205,6 +205,7 @@ test('a_refused_request_applies_only_its_deactivation', async () => {
     [patch('externalId', 'another'), 400, 'mutability'],
     [patch('shoeSize', '38'), 400, 'invalidPath'],
     [patch('name.givenName', 'x'.repeat(256)), 400, 'invalidValue'],
+    [patch('name.givenName', 'Half an emoji \ud83d'), 400, 'invalidSyntax'],
     [patch('userName', other.userName), 409, 'uniqueness'],
     [(user: ScimUser) => put(user, { displayName: 7, active: false }), 400, 'invalidValue'],
   ] as const) {

@@ -140,6 +140,7 @@ test('a_refused_request_applies_only_its_removals', async () => {
     { op: 'add', path: 'members', value: references(carla, other) },
     { op: 'add', path: 'members', value: [{ display: 'No value' }] },
     { op: 'replace', path: 'displayName', value: '' },
+    { op: 'replace', path: 'displayName', value: 'Half an emoji \ud83d' },
     { op: 'replace', path: 'displayName', value: other.displayName },
     { op: 'replace', path: 'owner', value: 'ana' },
     { op: 'move' },
@@ -173,6 +174,14 @@ test('a_removal_by_name_applies_to_a_member_whom_the_client_has_never_listed', a
   await scim.changeMembers(group, 'remove', ana, admin);
   await fails(ana.send(group.id, 'Removed'), 403);
   await untilMembers(admin, group, admin, beto);
+});
+
+test('the_last_person_in_an_assigned_group_can_be_removed', async () => {
+  const group = { id: await ana.createGroup() };
+  await admin.call('assign_scim_group', { conversation: group.id, bot: bot.handle, display_name: 'Alone' });
+  await scim.changeMembers(group, 'remove', ana);
+  await fails(ana.send(group.id, 'Removed'), 403);
+  await untilMembers(admin, group, bot);
 });
 
 test('an_assigned_group_keeps_its_title_and_its_other_members', async () => {

@@ -59,7 +59,13 @@ Task<bool> leave_automatically(Call& call, const StoredAccount& account, Convers
   removal.detail = absl::StrCat(account.row.handle(), " ", reason);
   removal.change.mutable_remove()->set_user(account.id.value());
   if (shard::owner_of(group.row) == account.id) {
-    const bool is_replaced = co_await replace_owner(call, group, removal.detail, last_heir);
+    bool is_replaced = co_await replace_owner(call, group, removal.detail, last_heir);
+    if (!is_replaced && last_heir) {
+      const StoredAccount heir = co_await find_account(call, last_heir);
+      if (heir.id) co_await join_automatically(call, std::span(&heir, 1), id, "inherits the group");
+      const ManagedGroupRow joined = co_await read_managed_group(call, id);
+      is_replaced = co_await replace_owner(call, joined, removal.detail, last_heir);
+    }
     if (!is_replaced) {
       co_await report_group_failure(call, id, "group.remove_failed",
                                     removal.detail + ", but no other member can own the group");

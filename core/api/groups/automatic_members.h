@@ -14,8 +14,8 @@ namespace chasqui::api {
 Task<std::vector<UserId>> join_automatically(Call& call, std::span<const StoredAccount> accounts, ConversationId id,
                                              const char* reason);
 
-// Returns whether the user is out of the group afterwards. If no person can inherit an owner's group, the member
-// `last_heir` does.
+// Returns whether the user is out of the group afterwards. If no person can inherit an owner's group, `last_heir`
+// does, and is added to the group for that.
 Task<bool> leave_automatically(Call& call, const StoredAccount& account, ConversationId id, const char* reason,
                                UserId last_heir = {});
 

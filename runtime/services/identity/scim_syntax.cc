@@ -26,6 +26,16 @@ absl::Status read_operation(const json::value& operation, const ApplyOperation& 
                path, member_in_any_case(operation, "value"));
 }
 
+absl::Status read_body(bool is_patch, const json::value& body, const ApplyOperation& apply) {
+  if (!is_patch) return apply(Mode::Whole, "", body);
+  const json::array* operations = member_in_any_case(body, "Operations").if_array();
+  if (operations == nullptr || operations->empty())
+    return error("invalidSyntax", "Operations must be an array of one or more operations");
+  absl::Status status;
+  for (const json::value& operation : *operations) status.Update(read_operation(operation, apply));
+  return status;
+}
+
 }  // namespace
 
 absl::Status error(const char* type, const std::string& detail) {
@@ -74,19 +84,13 @@ absl::Status read_text(const std::string& path, const json::value& value, std::s
 
 absl::Status read_operations(bool is_patch, std::string_view body, const ApplyOperation& apply) {
   if (body.starts_with("\xEF\xBB\xBF")) body.remove_prefix(3);
-  const std::optional<json::value> value = outbound::parse_object(body);
-  if (!value) {
-    const absl::Status syntax = outbound::check_json_syntax(body);
-    return error("invalidSyntax", syntax.ok() ? "the body must be a JSON object in UTF-8"
-                                              : absl::StrCat("the body is not JSON at ", syntax.message()));
-  }
-  if (!is_patch) return apply(Mode::Whole, "", *value);
-  const json::array* operations = member_in_any_case(*value, "Operations").if_array();
-  if (operations == nullptr || operations->empty())
-    return error("invalidSyntax", "Operations must be an array of one or more operations");
-  absl::Status status;
-  for (const json::value& operation : *operations) status.Update(read_operation(operation, apply));
-  return status;
+  if (const std::optional<json::value> value = outbound::parse_object(body)) return read_body(is_patch, *value, apply);
+  // The request is refused, but a name with half an emoji or in Latin-1 must not hide a removal.
+  if (const auto repaired = outbound::parse_object(outbound::repair_json(body).value_or("")))
+    read_body(is_patch, *repaired, apply).IgnoreError();
+  const absl::Status syntax = outbound::check_json_syntax(body);
+  return error("invalidSyntax", syntax.ok() ? "the body must be a JSON object in UTF-8"
+                                            : absl::StrCat("the body is not JSON at ", syntax.message()));
 }
 
 }  // namespace chasqui::api::scim_parser
