@@ -1,24 +1,19 @@
 #include "runtime/backup/members.h"
 
-#include <unistd.h>
-
-#include <array>
-#include <filesystem>
 #include <functional>
 #include <set>
 
 #include "net/address.h"
+#include "runtime/cluster/identity_file.h"
 #include "runtime/config/shared_settings.h"
 
 namespace chasqui::backup {
 
 format::Member place_of_directory(const std::string& data_dir) {
   format::Member member;
-  std::array<char, 256> host{};
-  if (::gethostname(host.data(), host.size() - 1) == 0) member.set_host(host.data());
-  // Symbolic links stay unresolved, because the target of one may be the disk that is missing.
-  std::error_code ignored;
-  member.set_data_dir((std::filesystem::absolute(data_dir, ignored) / "").lexically_normal().parent_path().string());
+  const DirectoryPlace place = directory_place(data_dir);
+  member.set_host(place.host);
+  member.set_data_dir(place.path);
   return member;
 }
 

@@ -1,14 +1,16 @@
 #include "runtime/cluster/identity_file.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include <array>
+#include <filesystem>
 #include <fstream>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/digest.h"
 #include "net/clock.h"
 #include "net/peer/checked_message.h"
-#include "runtime/backup/members.h"
 #include "runtime/base/status_macros.h"
 #include "storage/durable_file.h"
 #include "storage/format.h"
@@ -17,7 +19,8 @@ namespace chasqui {
 namespace {
 
 std::uint64_t place_hash(const std::string& data_dir) {
-  return xxh3_64(backup::place_of_directory(data_dir).SerializeAsString());
+  const DirectoryPlace place = directory_place(data_dir);
+  return xxh3_64(absl::StrCat(place.host, " ", place.path));
 }
 
 }  // namespace
@@ -40,6 +43,15 @@ absl::Status write_rebuilt_identity(const std::string& data_dir, ProcessId proce
   store.set_process(process.value());
   store.set_id(format.store);
   return write_identity(data_dir, record);
+}
+
+DirectoryPlace directory_place(const std::string& data_dir) {
+  std::array<char, 256> host{};
+  const bool has_host = ::gethostname(host.data(), host.size() - 1) == 0;
+  // Symbolic links stay unresolved, because the target of one may be the disk that is missing.
+  std::error_code ignored;
+  return {has_host ? host.data() : "",
+          (std::filesystem::absolute(data_dir, ignored) / "").lexically_normal().parent_path().string()};
 }
 
 identity::Seat seat_of(const std::string& data_dir) {

@@ -17,6 +17,12 @@ namespace chasqui {
 [[nodiscard]] absl::Status write_rebuilt_identity(const std::string& data_dir, ProcessId process,
                                                   identity::Record record);
 
+struct DirectoryPlace {
+  std::string host;  // this machine's name
+  std::string path;  // absolute
+};
+[[nodiscard]] DirectoryPlace directory_place(const std::string& data_dir);
+
 [[nodiscard]] identity::Seat seat_of(const std::string& data_dir);
 // Records in the file STOPPED that the process in `seat` renews no more leases.
 [[nodiscard]] absl::Status release_seat(const std::string& data_dir, const identity::Seat& seat);
