@@ -44,8 +44,8 @@ absl::Status end_status(const client::Ended& ended) {
         "the server does not know this device (", message,
         "). If the URL leads to the wrong server, the login works again once that is fixed. After a restore, run ",
         login,
-        ". If the operator confirms that a restore has lost your account, run `chasqui logout --force` and register "
-        "again with --server"));
+        ". If the error remains, or a restore has lost your account, run `chasqui logout --force`, which deletes this "
+        "device's messages, and log in or register again with --server"));
   }
   if (ended.reason == client::GoAway::REVOKED) {
     const std::string fact = "this device is logged out";

@@ -72,6 +72,7 @@ Job Archiver::run_check(RoundRequest request, bool knows_history) {
   OpenHistory open{history_name(epoch_, settings_.cluster)};
   CHASQUI_AWAIT(opened, archive_lane_.perform(open));
   CHASQUI_AWAIT_JOB(ownership_.check(archive_lane_, *request.identity, false, false));
+  CHASQUI_AWAIT_JOB(data_.check_successors(archive_lane_, ownership_.claim_token()));
   const std::set<ShardId> written;
   CHASQUI_AWAIT_JOB(survey_.update(archive_lane_, opened.layout, written));
   CHASQUI_AWAIT_JOB(compare_logs(false));
@@ -90,6 +91,7 @@ Job Archiver::run_round(RoundRequest request) {
   const std::string history = history_name(epoch_, settings_.cluster);
   writer_.set_identity(request.identity->id());
   CHASQUI_AWAIT_JOB(guard_.open(archive_lane_, history, wanted, request));
+  CHASQUI_AWAIT_JOB(data_.check_successors(archive_lane_, ownership_.claim_token()));
   // If a verification has not found a backup, its cached marker has been damaged since it was read.
   const bool is_cache_wrong = absl::IsNotFound(report_.snapshot_error);
   if (is_cache_wrong) report_.snapshot_error = absl::OkStatus();
@@ -189,6 +191,7 @@ void Archiver::end_round(Now now) {
     report_.gaps = logs_.gaps();
     report_.other_backups = guard_.other_backups();
     progress_.is_working = report_.archive_error.ok();
+    if (!report_.archive_error.ok()) data_.on_round_failed();
     if (report_.archive_error.ok() && !snapshot_lane_.is_running()) {
       snapshot_lane_.start(now, snapshots_.run());
       if (!snapshot_lane_.is_running()) record_outcome(LaneId::Snapshots);

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/base/digest.h"
 
 namespace chasqui::backup {
 namespace {
@@ -24,6 +26,11 @@ bool is_same_place(const format::Member& own, const format::Member& recorded) {
   if (own.data_dir().empty() || own.data_dir() != recorded.data_dir()) return false;
   if (own.listen().empty()) return own.host() == recorded.host();
   return own.listen() == recorded.listen() && (own.host() == recorded.host() || recorded.is_listen_unique());
+}
+
+HoldCause cause_of_hold(std::uint64_t token) {
+  if (token == DataCheck::emptied_token) return HoldCause::Emptied;
+  return token % 2 == 1 ? HoldCause::OldCopy : HoldCause::Replaced;
 }
 
 DataCheck::DataCheck(const Settings& settings)
@@ -63,8 +70,25 @@ Job DataCheck::permit_writes(Lane& lane, const RoundRequest& request) {
                             head->members_size() > 1 ? "a node of a cluster" : "a server", " with data"));
     }
   }
-  co_return hold_ ? absl::FailedPreconditionError("nothing is written there, because " + hold_->evidence())
-                  : absl::OkStatus();
+  co_return refuse_if_held();
+}
+
+Job DataCheck::check_successors(Lane& lane, std::uint64_t claim) {
+  if (claim == 0 || lane.now().mono < next_successor_check_) co_return absl::OkStatus();
+  ListSuccessors list;
+  CHASQUI_AWAIT(found, lane.perform(list));
+  next_successor_check_ = lane.now().mono + between_successor_checks;
+  if (!found.names.empty()) {  // One decision covers all present successors, but no later one.
+    const std::uint64_t token = (xxh3_64(absl::StrJoin(found.names, " ")) | 1) << 2;
+    CHASQUI_ASSERT(cause_of_hold(token) == HoldCause::Replaced, "a token tells its cause");
+    add_hold(token, "a recovery or a restore has replaced its cluster");
+  }
+  co_return refuse_if_held();
+}
+
+absl::Status DataCheck::refuse_if_held() const {
+  return hold_ ? absl::FailedPreconditionError("nothing is written there, because " + hold_->evidence())
+               : absl::OkStatus();
 }
 
 void DataCheck::add_contradiction(ShardId shard, std::uint64_t claim) {

@@ -1,7 +1,8 @@
 // Stops a process from serving when its backup shows that it runs on the wrong data (docs/internals/backup.md).
 //
 //   Checking -> Trusted   its logs continue the archive, the destination has failed, or `duration_max` has passed
-//   any      -> Held      it has started empty in a member's place, or its own archive has entries that it lacks
+//   any      -> Held      it has started empty in a member's place, its own archive has entries that it lacks, or a
+//                         recovery or a restore has replaced its cluster
 //   Held     -> Trusted   the operator has accepted the loss
 //
 // Only evidence causes a hold, so an unreachable or damaged backup never stops chat.
@@ -20,10 +21,15 @@ namespace chasqui::backup {
 // Whether a process at `own` would take the place of the one that was `recorded`. An empty `own.listen` is unknown.
 [[nodiscard]] bool is_same_place(const format::Member& own, const format::Member& recorded);
 
+enum class HoldCause : std::uint8_t { Emptied, OldCopy, Replaced };
+[[nodiscard]] HoldCause cause_of_hold(std::uint64_t token);
+
 class DataCheck {
  public:
   static constexpr Duration duration_max = seconds(8);  // from when the process could otherwise serve
-  static constexpr std::uint64_t emptied_token = 2;     // the token of a claim is odd
+  static constexpr Duration between_successor_checks = seconds(300);
+  // The token of an old copy is that of the claim, which is odd. That of a replaced cluster is a multiple of 4.
+  static constexpr std::uint64_t emptied_token = 2;
 
   explicit DataCheck(const Settings& settings);
 
@@ -38,6 +44,10 @@ class DataCheck {
   Job permit_writes(Lane& lane, const RoundRequest& request);
   // `claim` is the token of the claim by which this cluster owns the archive, or 0 if there is none.
   void add_contradiction(ShardId shard, std::uint64_t claim);
+  // Call it after the owner of the history has been checked. Fails if the cluster has been replaced.
+  Job check_successors(Lane& lane, std::uint64_t claim);
+  // The process may have been cut off from the backup, and so have been taken for dead.
+  void on_round_failed() { next_successor_check_ = {}; }
   // Whether a leader must have the entries of the archive with that claim.
   [[nodiscard]] bool is_binding(std::uint64_t claim) const { return claim != 0 && !accepted_.contains(claim); }
 
@@ -47,6 +57,7 @@ class DataCheck {
 
  private:
   void add_hold(std::uint64_t token, const std::string& evidence);
+  [[nodiscard]] absl::Status refuse_if_held() const;
 
   const Settings& settings_;
   std::optional<format::Hold> hold_;
@@ -56,6 +67,7 @@ class DataCheck {
   bool has_all_leaders_ = false;
   MonoTime deadline_ = MonoTime::never();
   MonoTime next_attempt_;
+  MonoTime next_successor_check_;
   Duration pause_ = milliseconds(100);
 };
 

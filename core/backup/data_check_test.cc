@@ -58,6 +58,35 @@ TEST_F(DataChecks, an_old_copy_is_held_across_restarts_until_the_loss_is_accepte
   EXPECT_TRUE(absl::IsFailedPrecondition(cluster.report(1).archive_error));
 }
 
+TEST_F(DataChecks, a_replaced_cluster_is_held_once_for_each_new_successor) {
+  const std::uint64_t writes = cluster.destination.writes;
+  cluster.destination.successors = {"a", "b"};
+  cluster.check_data(1);
+  cluster.rounds(1, false);
+  const std::uint64_t token = cluster.report(1).hold.value_or(format::Hold()).token();
+  EXPECT_EQ(state_of(cluster), DataState::Held);
+  EXPECT_EQ(cause_of_hold(token), HoldCause::Replaced);
+  EXPECT_EQ(cluster.destination.writes, writes);
+
+  cluster.accepted_losses = {token};
+  cluster.rounds(2);
+  EXPECT_EQ(state_of(cluster), DataState::Trusted);
+  EXPECT_EQ(cluster.point().time_ms, cluster.now.wall.ms);
+  cluster.destination.successors.emplace_back("c");
+  cluster.rounds(21, false);
+  EXPECT_EQ(state_of(cluster), DataState::Held);
+}
+
+TEST_F(DataChecks, a_node_that_was_cut_off_learns_of_a_recovery_in_its_next_round) {
+  cluster.rounds(2);
+  cluster.is_reachable = false;
+  cluster.rounds(1, false);
+  cluster.destination.successors = {"a"};
+  cluster.is_reachable = true;
+  cluster.rounds(1, false);
+  EXPECT_EQ(state_of(cluster), DataState::Held);
+}
+
 TEST_F(DataChecks, a_failing_destination_ends_the_check_but_its_evidence_counts_later) {
   cluster.logs[0].pop_back();
   cluster.is_reachable = false;

@@ -35,6 +35,8 @@ struct PutHistoryMarker {
 struct RememberHistory {};
 // `heads`: the newest of each node in every history of the destination. It needs no selected history.
 struct ReadAllHeads {};
+// `names`: of the records in successors_folder() of the selected history, sorted.
+struct ListSuccessors {};
 
 struct ListObjects {  // `names`: sorted, relative to the folder, including those in subfolders
   std::string folder;
@@ -133,7 +135,7 @@ struct PruneBackups {  // removes the backups below `oldest`, and what only they
 
 using Operation = std::variant<OpenHistory, PutHistoryMarker, RememberHistory, ListObjects, GetObjects, PutObject,
                                GetBundleTable, PutBundle, GetSegment, ConfirmReplicas, ReadLog, PutFiles, PutSnapshot,
-                               CheckHistory, RemoveObject, ReadObjects, PruneBackups, ReadAllHeads>;
+                               CheckHistory, RemoveObject, ReadObjects, PruneBackups, ReadAllHeads, ListSuccessors>;
 
 // Each operation names the members that it sets.
 struct Result {

@@ -4,6 +4,10 @@
 
 namespace chasqui::backup {
 
+std::string successors_folder(const std::string& history) {
+  return "successors/" + history + "/";
+}
+
 identity::Lease lease_of(const format::StreamHead& head) {
   const std::int64_t interval_ms = std::clamp<std::int64_t>(head.watermarks().interval_ms(), 1'500, 86'400'000);
   return {head.time_ms(), milliseconds(2 * interval_ms)};

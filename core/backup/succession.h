@@ -17,6 +17,9 @@ namespace chasqui::backup {
 
 using NewestHeads = std::map<std::uint64_t, format::StreamHead>;  // by node
 
+// The folder of the destination, outside the history, that has a format::Successor for each replacement.
+[[nodiscard]] std::string successors_folder(const std::string& history);
+
 // A running process replaces its head in every round.
 [[nodiscard]] identity::Lease lease_of(const format::StreamHead& head);
 

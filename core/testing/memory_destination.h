@@ -27,6 +27,7 @@ class MemoryDestination {
   std::map<std::string, Object> objects;
   std::vector<std::string> other_histories;
   std::vector<backup::format::StreamHead> other_heads;  // of those histories
+  std::vector<std::string> successors;
   std::uint64_t writes = 0;
   std::uint64_t requests = 0;
   std::map<std::string, std::uint64_t> versions;  // how often each path was written
@@ -86,6 +87,8 @@ class MemoryDestination {
       result.layout = marker.value_or(backup::Layout::Segments);
     } else if (std::holds_alternative<backup::ReadAllHeads>(operation)) {
       result.heads = other_heads;
+    } else if (std::holds_alternative<backup::ListSuccessors>(operation)) {
+      result.names = successors;
     } else if (const auto* mark = std::get_if<backup::PutHistoryMarker>(&operation)) {
       marker = mark->layout;
     } else if (const auto* listing = std::get_if<backup::ListObjects>(&operation)) {

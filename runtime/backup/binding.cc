@@ -112,6 +112,11 @@ absl::Status write_binding(const std::string& data_dir, const format::Binding& b
   return storage::write_file(data_dir, binding_file, seal(binding_file, binding.SerializeAsString(), Key()));
 }
 
+absl::StatusOr<std::string> last_destination(const std::string& data_dir) {
+  CHASQUI_ASSIGN(stored, read_binding(data_dir));
+  return stored ? stored->destination() : "";
+}
+
 absl::StatusOr<format::Binding> current_binding(const Config& config) {
   CHASQUI_ASSIGN(stored, read_binding(config.data_dir));
   const absl::StatusOr<storage::Format> format = first_store_format(config);

@@ -16,6 +16,8 @@ namespace chasqui::backup {
 [[nodiscard]] std::string canonical_destination(const Location& location);
 
 [[nodiscard]] absl::Status write_binding(const std::string& data_dir, const format::Binding& binding);
+// The destination with which the server has last run, or "".
+[[nodiscard]] absl::StatusOr<std::string> last_destination(const std::string& data_dir);
 // The record that applies to `config`. It is not written.
 [[nodiscard]] absl::StatusOr<format::Binding> current_binding(const Config& config);
 // The same, and durable. Call it before the stores can change their format.

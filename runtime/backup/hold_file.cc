@@ -53,14 +53,26 @@ absl::Status HoldFile::store(const format::HoldRecord& record) {
   return absl::OkStatus();
 }
 
-std::string hold_advice(std::uint64_t token) {
-  return absl::StrCat(
-      token == DataCheck::emptied_token
-          ? "Stop it, and mount its disk. If that is lost, empty the data directory, and then join the cluster again, "
-            "or restore the backup if no node has data. To start over without the old accounts and messages"
-          : "Its data directory is an old copy. Start the nodes that have newer data, or restore the backup. To "
-            "continue without the newer messages",
-      ", run `chasqui cluster accept-data-loss` (docs/operating/recovery.md).");
+HoldText describe_hold(std::uint64_t token) {
+  const auto text = [](const char* subject, const char* choices) {
+    return HoldText{subject,
+                    absl::StrCat(choices, ", run `chasqui cluster accept-data-loss` (docs/operating/recovery.md).")};
+  };
+  switch (cause_of_hold(token)) {
+    case HoldCause::Emptied:
+      return text("emptied",
+                  "Stop it, and mount its disk. If that is lost, empty the data directory, and then join the cluster "
+                  "again, or restore the backup if no node has data. To start over without the old accounts and "
+                  "messages");
+    case HoldCause::OldCopy:
+      return text("old_copy",
+                  "Its data directory is an old copy. Start the nodes that have newer data, or restore the backup. To "
+                  "continue without the newer messages");
+    case HoldCause::Replaced: break;
+  }
+  return text("replaced",
+              "Stop it, empty its data directory, and let it join the new cluster. If the new cluster will never run "
+              "again, and you want to continue without what it has accepted");
 }
 
 }  // namespace chasqui::backup

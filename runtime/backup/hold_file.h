@@ -31,7 +31,10 @@ class HoldFile {
   format::HoldRecord record_;
 };
 
-// The operator's choices for a hold with this token, in full sentences.
-[[nodiscard]] std::string hold_advice(std::uint64_t token);
+struct HoldText {
+  std::string subject;  // of the warning, for scripts
+  std::string advice;   // the operator's choices, in full sentences
+};
+[[nodiscard]] HoldText describe_hold(std::uint64_t token);
 
 }  // namespace chasqui::backup

@@ -51,6 +51,10 @@ Result ServerOperations::dispatch(Operation operation) {
     auto heads = read_all_heads(root_);
     return heads.ok() ? Result{.status = absl::OkStatus(), .heads = *std::move(heads)} : Result{heads.status()};
   }
+  if (std::holds_alternative<ListSuccessors>(operation)) {
+    auto names = root_.list(successors_folder(history_name()));
+    return names.ok() ? Result{.status = absl::OkStatus(), .names = *std::move(names)} : Result{names.status()};
+  }
   if (std::holds_alternative<ConfirmReplicas>(operation)) return confirm_replicas();
   if (const auto* read = std::get_if<ReadLog>(&operation)) return read_log(*read);
   if (const auto* put = std::get_if<PutFiles>(&operation)) return put_files(*put);

@@ -20,7 +20,8 @@ constexpr std::uint64_t generations_bytes_max = std::uint64_t{16} << 20;
 absl::Status old_copy_status() {
   absl::Status status = absl::DataLossError(
       "this store lacks writes that it has acknowledged to another node: it is an old copy, or its disk has lost "
-      "writes. Empty the store, start this node, and run chasqui cluster replace on another node. If all nodes were "
+      "writes. Delete all `store` folders in the data directory, start this node, and run chasqui cluster replace on "
+      "another node. If all nodes were "
       "restored from backups, see docs/operating/backup.md");
   status.SetPayload(storage::needs_operator, absl::Cord());  // the operator may be restoring all nodes
   return status;

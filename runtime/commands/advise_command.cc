@@ -103,7 +103,8 @@ absl::Status run_advise(Job& job) {
   job.print(loss);
 
   const std::string survivors =
-      "If any other node still has its data, do not restore: start that node, and run `chasqui cluster status` there. ";
+      "If any other node still has its data, and not an old copy, do not restore: start that node, and run `chasqui "
+      "cluster status` there. ";
   if (job.args.location.url.empty()) {
     return advise(job, "advise", survivors + "Otherwise you need a backup. Name it with",
                   absl::StrCat("chasqui cluster advise --from DESTINATION", option_text("--config", file),

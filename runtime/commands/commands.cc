@@ -221,6 +221,7 @@ void warn_of_idle_options(const CLI::App& app, Job& job) {
   warn_if(args.at.empty() && args.backup == 0, "--skip-deletions",
           "without --at or --backup, unless the archive has a gap: pass a time before the deletion");
   warn_if(args.ignores_backup || args.location.url.empty(), "--ignore-damage", "without a backup");
+  warn_if(args.is_rehearsal, "--allow-second-cluster", "with --rehearsal");
   warn_if(args.location.url.empty(), "--key-file", "without a backup");
   const bool uses_s3 = args.location.is_s3() || args.parallel.find("://") != std::string::npos;
   for (const char* name : {"--s3-keys", "--s3-region", "--s3-ca", "--s3-proxy"})

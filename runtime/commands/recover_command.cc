@@ -11,9 +11,11 @@
 #include "net/clock.h"
 #include "net/peer/joining.h"
 #include "runtime/backup/binding.h"
+#include "runtime/backup/hold_file.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/cluster/identity_file.h"
 #include "runtime/cluster/peer_memory.h"
+#include "runtime/commands/recovery_swap.h"
 #include "runtime/commands/source.h"
 #include "runtime/commands/takeover.h"
 #include "runtime/config/cluster_plan.h"
@@ -31,7 +33,7 @@ struct Survivor {
   std::vector<std::unique_ptr<storage::NodeStore>> stores;  // their locks keep the server from starting
   identity::Record record = {};
 
-  [[nodiscard]] std::string work_dir() const { return data_dir + "/recovering"; }
+  [[nodiscard]] std::string work_dir() const { return recovery_work_dir(data_dir); }
 };
 
 absl::StatusOr<Survivor> open_survivor(const Arguments& args, std::size_t number) {
@@ -83,10 +85,15 @@ class Recovery {
   explicit Recovery(Job& job) : job_(job) {}
 
   absl::Status run() {
+    if (job_.args.are_lost_nodes_stopped && !job_.args.is_dry_run) {
+      CHASQUI_ASSIGN(has_resumed, resume_swap(job_));
+      if (has_resumed) return absl::OkStatus();
+    }
     CHASQUI_TRY(open_survivors());
     if (other_members().empty())
       return absl::FailedPreconditionError(
           "every shard has a majority on these nodes, and the cluster has no others: start them");
+    CHASQUI_TRY(check_backup_is_named());
     Takeover takeover(job_, plan_takeover());
     CHASQUI_TRY(takeover.check_is_only_successor());
     CHASQUI_TRY(takeover.check_others_are_stopped());  // first, so that the backup has their last entries
@@ -111,10 +118,8 @@ class Recovery {
       remove_work();
       return is_alone;
     }
-    CHASQUI_TRY(swap_in());
-    takeover.finish();
-    job_.print("recovered: start the survivors, then add nodes with `chasqui cluster invite`");
-    return absl::OkStatus();
+    for (Survivor& survivor : survivors_) survivor.stores.clear();
+    return swap_recovered_stores(job_, old_epoch());
   }
 
  private:
@@ -206,6 +211,28 @@ class Recovery {
     return plan;
   }
 
+  // A node that has joined with a token needs no --config, but the backup may have messages that it lacks.
+  [[nodiscard]] absl::Status check_backup_is_named() const {
+    if (!job_.args.location.url.empty() || job_.args.ignores_backup) return absl::OkStatus();
+    for (const Survivor& survivor : survivors_) {
+      CHASQUI_ASSIGN(destination, backup::last_destination(survivor.data_dir));
+      if (destination.empty()) continue;
+      return absl::FailedPreconditionError(absl::StrCat(
+          "nothing was changed, because ", survivor.data_dir, " was backed up to ", destination,
+          ", which can have newer messages. Pass the server's --config, or --from, or --no-backup to lose them"));
+    }
+    return absl::OkStatus();
+  }
+
+  // Whether a survivor has continued without the newer entries of the archive with this claim.
+  [[nodiscard]] bool is_abandoned(const identity::Claim& claim) const {
+    return std::ranges::any_of(survivors_, [&](const Survivor& survivor) {
+      const backup::HoldFile holds(survivor.data_dir, backup::last_destination(survivor.data_dir).value_or(""),
+                                   survivor.stores.front()->format().store);
+      return holds.accepted().contains(claim.token());
+    });
+  }
+
   absl::Status open_backup() {
     const backup::Location& location = job_.args.location;
     if (location.url.empty() || job_.args.ignores_backup) return absl::OkStatus();
@@ -221,7 +248,11 @@ class Recovery {
                                                         ". Pass this cluster's with --from, or pass --no-backup"));
     }
     root_ = std::make_unique<backup::Repository>(root);
-    source_ = std::make_unique<Source>(*std::move(source));
+    if (owner.claim && is_abandoned(*owner.claim)) {
+      job_.notice("the backup is not used, because `chasqui cluster accept-data-loss` has abandoned its history");
+    } else {
+      source_ = std::make_unique<Source>(*std::move(source));
+    }
     return absl::OkStatus();
   }
 
@@ -365,37 +396,6 @@ class Recovery {
     for (Survivor& survivor : survivors_) {
       *survivor.record.mutable_identity() = recovered;
       CHASQUI_TRY(write_rebuilt_identity(survivor.work_dir(), survivor.plan.process, survivor.record));
-    }
-    return absl::OkStatus();
-  }
-
-  // The old stores are kept, so the operator can undo an interrupted swap.
-  absl::Status swap_in() {
-    namespace fs = std::filesystem;
-    const std::string kept = absl::StrCat("/before-recovery-", old_epoch().value());
-    const std::string advice = absl::StrCat("a recovery was interrupted. On each survivor, move the contents of .",
-                                            kept, " back, remove the file ", incomplete_file, ", and recover again");
-    for (const Survivor& survivor : survivors_)
-      CHASQUI_TRY(storage::write_file(survivor.data_dir, incomplete_file, advice));
-    for (Survivor& survivor : survivors_) {
-      std::vector<std::string> names{"/CLUSTER", "/GENERATIONS", "/IDENTITY"};
-      for (std::size_t place = 0; place < survivor.stores.size(); ++place)
-        names.push_back(store_directory_in("", place));
-      survivor.stores.clear();
-      const std::string old = survivor.data_dir + kept;
-      CHASQUI_TRY(storage::make_directory(old));
-      for (const std::string& name : names) {
-        if (fs::exists(survivor.data_dir + name)) fs::rename(survivor.data_dir + name, old + name);
-        if (fs::exists(survivor.work_dir() + name)) fs::rename(survivor.work_dir() + name, survivor.data_dir + name);
-      }
-      CHASQUI_TRY(storage::sync_directory(old));
-      CHASQUI_TRY(storage::sync_directory(survivor.data_dir));
-      fs::remove_all(survivor.work_dir());
-      job_.print(absl::StrCat("the old stores are in ", old, ": delete it once the cluster works"));
-    }
-    for (const Survivor& survivor : survivors_) {
-      fs::remove(survivor.data_dir + "/" + incomplete_file);
-      CHASQUI_TRY(storage::sync_directory(survivor.data_dir));
     }
     return absl::OkStatus();
   }

@@ -227,8 +227,8 @@ absl::Status run_restore(Job& job) {
   CHASQUI_ASSIGN(settings, find_missing_settings(job, history, members, config));
   Takeover takeover(job, plan_replacement(job, members, {root, name, parent, {}}));
   CHASQUI_TRY(takeover.check_others_are_stopped());
-  // The nodes of a restored cluster refuse strangers themselves.
-  const bool is_lone_server = !is_parallel && job.args.data_dirs.size() == 1;
+  // The nodes of a restored cluster refuse strangers themselves, and a rehearsal replaces nothing.
+  const bool is_lone_server = !is_parallel && job.args.data_dirs.size() == 1 && !job.args.is_rehearsal;
   if (is_lone_server) CHASQUI_TRY(takeover.check_is_only_successor());
   CHASQUI_ASSIGN(target, plan_target(job, config, source.cells()));
   std::vector<std::string> paths;

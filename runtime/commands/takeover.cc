@@ -134,12 +134,12 @@ absl::Status Takeover::announce() {
                            stored.message()));
   }
   absl::Status status = check_is_only_successor();
-  if (!status.ok() && plan_.root->remove(path).ok()) finish();
+  if (!status.ok() && plan_.root->remove(path).ok()) forget_attempt(plan_.survivors);
   return status;
 }
 
-void Takeover::finish() const {
-  for (const std::string& directory : plan_.survivors) std::filesystem::remove(directory + "/" + attempt_file);
+void Takeover::forget_attempt(const std::vector<std::string>& survivors) {
+  for (const std::string& directory : survivors) std::filesystem::remove(directory + "/" + attempt_file);
 }
 
 absl::StatusOr<backup::Repository> probe_destination(const backup::Location& location, const std::string& history,

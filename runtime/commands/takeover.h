@@ -35,12 +35,12 @@ class Takeover {
   // Records this successor in the backup, and checks again. Of concurrent commands, at most one succeeds.
   [[nodiscard]] absl::Status announce();
   // Call it once the data directories are complete. Until then, the same survivors can repeat the command.
-  void finish() const;
+  static void forget_attempt(const std::vector<std::string>& survivors);
 
  private:
   [[nodiscard]] absl::Status refuse_running(const std::vector<std::uint64_t>& nodes, const char* evidence) const;
   [[nodiscard]] absl::StatusOr<std::string> find_rival() const;  // "" if there is none
-  [[nodiscard]] std::string folder() const { return "successors/" + plan_.history + "/"; }
+  [[nodiscard]] std::string folder() const { return backup::successors_folder(plan_.history); }
 
   Job& job_;
   Plan plan_;

@@ -156,19 +156,19 @@ Integrations::Integrations(const Config& config, outbound::SenderConfig sender, 
       push_(sender_, configured_push_contact(config), config.http_public),
       previewer_({config.link_previews_allow, config.outbound_ca, config.outbound_proxy},
                  config.link_previews_user_agent),
-      origins_(config.http_public),
-      is_rehearsal_(config.is_rehearsal) {}
+      origins_(config.http_public) {}
 
 void Integrations::set_cluster_hosts(const std::vector<std::string>& host_ports) {
   sender_.set_cluster_hosts(host_ports);
   previewer_.set_cluster_hosts(host_ports);
 }
 
-void Integrations::run(const std::string& request, const HealthSource& health, const Done& done) {
+void Integrations::run(const std::string& request, const std::string& silence, const HealthSource& health,
+                       const Done& done) {
   api::ExternalRequest work;
   (void)work.ParsePartialFromString(request);
-  if (is_rehearsal_ && (work.has_delivery() || work.has_push()))
-    return done(with_status(absl::UnavailableError("this server is a rehearsal, so it sends nothing")));
+  if (!silence.empty() && (work.has_delivery() || work.has_push()))
+    return done(with_status(absl::UnavailableError(silence + ", so it sends nothing")));
   if (work.has_delivery()) return deliver_webhook(sender_, work.delivery(), done);
   const auto respond = [done](absl::StatusOr<api::ExternalResponse> result) {
     done(result.ok() ? result->SerializePartialAsString() : with_status(result.status()));

@@ -36,7 +36,8 @@ class Integrations {
   ~Integrations() { sender_.stop(); }
 
   // Thread-safe. `request` is a serialized api.ExternalRequest.
-  void run(const std::string& request, const HealthSource& health, const Done& done);
+  // Unless `silence` is empty, webhooks and pushes fail with that reason.
+  void run(const std::string& request, const std::string& silence, const HealthSource& health, const Done& done);
 
   // Sets the peers, as HOST:PORT, which no outbound request may reach.
   void set_cluster_hosts(const std::vector<std::string>& host_ports);
@@ -53,7 +54,6 @@ class Integrations {
   PushSender push_;
   LinkPreviewer previewer_;
   std::vector<std::string> origins_;  // http.public
-  const bool is_rehearsal_;
   SsoLog sso_log_;
 };
 

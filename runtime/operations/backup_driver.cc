@@ -210,13 +210,13 @@ std::optional<boost::json::object> BackupDriver::status() const {
 void BackupDriver::add_warnings(StatusWarnings& warnings) const {
   for (const auto& [process, report] : hooks_.reports()) {
     if (!report->has_hold()) continue;
-    const std::uint64_t token = report->hold().token();
+    const backup::HoldText text = backup::describe_hold(report->hold().token());
     warnings.push_back(
         {"wrong_data",
-         token == backup::DataCheck::emptied_token ? "emptied" : "old_copy",
+         text.subject,
          {process.value()},
          absl::StrCat(process == nodes_.plan().process ? "This node" : absl::StrCat("Node ", process.value()),
-                      " does not serve, because ", report->hold().evidence(), ". ", backup::hold_advice(token))});
+                      " does not serve, because ", report->hold().evidence(), ". ", text.advice)});
   }
   if (config_.is_rehearsal) {
     warnings.push_back({"rehearsal",

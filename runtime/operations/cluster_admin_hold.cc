@@ -1,4 +1,5 @@
 // The part of ClusterAdmin that ends the holds of core/backup/data_check.h.
+#include <algorithm>
 #include <set>
 #include <vector>
 
@@ -33,7 +34,10 @@ void ClusterAdmin::accept_data_loss(const api::Empty& /*request*/, const Respond
     return respond(absl::FailedPreconditionError(
         "nothing was changed, because no connected node is waiting for this decision: see `chasqui cluster status`"));
   }
-  result.set_needs_new_destination(!config_.cluster_id.empty() || tokens != std::set{backup::DataCheck::emptied_token});
+  result.set_needs_new_destination(std::ranges::any_of(tokens, [this](std::uint64_t token) {
+    const backup::HoldCause cause = backup::cause_of_hold(token);
+    return cause == backup::HoldCause::OldCopy || (cause == backup::HoldCause::Emptied && !config_.cluster_id.empty());
+  }));
   if (const absl::Status status = backup_.accept_losses(tokens); !status.ok()) return respond(status);
   const auto have_all_resumed = [this] { return held_nodes(owner_.linked_reports()).empty(); };
   nodes_.when(have_all_resumed, mono_now() + seconds(8), [this, result, respond] {

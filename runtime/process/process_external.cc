@@ -9,7 +9,9 @@ void ProcessNodes::on_external_work(const std::string& request, std::function<vo
   const auto health = [this](const auto& report) {
     boost::asio::post(reactors_[0]->io(), [this, report] { admin_.report_health(report); });
   };
-  integrations_->run(request, health, done);
+  const char* silence = config_.is_rehearsal ? "this server is a rehearsal" : "";
+  if (backup_.data_state() == DataState::Held) silence = "this node has the wrong data";
+  integrations_->run(request, silence, health, done);
 }
 
 }  // namespace chasqui

@@ -17,7 +17,7 @@ enum class Withdrawal : std::uint8_t { None, Forming, CheckingData, WrongData, D
   switch (why) {
     case Withdrawal::Forming: return "the new cluster is waiting for all of its nodes to start";
     case Withdrawal::CheckingData: return "the node is comparing its data with the backup";
-    case Withdrawal::WrongData: return "the node lacks data that its backup has, and is waiting for its operator";
+    case Withdrawal::WrongData: return "the node has the wrong data, and is waiting for its operator";
     case Withdrawal::DiskHung: return "the node's disk does not respond";
     case Withdrawal::None: break;
   }

@@ -41,14 +41,17 @@ def joined_cluster(site, founder_config=""):
     site.wait_for_archive()
 
 
+def texts_at(site, node):
+    return [event["text"] for event in site.objects("beto", "history", "team", node=node) if event.get("text")]
+
+
 def assert_nothing_is_lost(site, *nodes):
     """Each node acknowledges a message, and all of them show one history."""
     site.wait_until_ready(*nodes)
     for node in nodes:
         site.cli("ana", "send", "team", f"at {node}", node=node)
     for node in nodes:
-        texts = [event["text"] for event in site.objects("beto", "history", "team", node=node) if event.get("text")]
-        assert texts == ["before", *(f"at {sender}" for sender in nodes)]
+        assert texts_at(site, node) == ["before", *(f"at {sender}" for sender in nodes)]
 
 
 @scenario
@@ -119,9 +122,28 @@ def takeover_by_an_interrupted_recovery(site):
     recover(site, 1, code=1)
     obstacle.rmdir()
     assert "already recovered" in recover(site, 2, code=1).stderr
-    recover(site, 1)
+    obstacle = site.data(1) / "before-recovery-1/store/file"  # Now it fails in the middle of the swap.
+    obstacle.mkdir(parents=True)
+    recover(site, 1, code=1)
+    obstacle.rmdir()
+    assert "run the same" in recover(site, 1, "--dry-run", code=1).stderr
+    assert "resuming" in recover(site, 1).stdout
     site.start(1)
     assert_nothing_is_lost(site, 1)
+
+
+@scenario
+def takeover_without_the_configuration(site):
+    joined_cluster(site)
+    site.stop(3)
+    site.send("ana", "team", "archived")
+    site.wait_for_archive()
+    site.stop(1, 2)
+    assert "which can have newer messages" in site.cluster(3, "recover", "--lost-nodes-are-stopped", code=1).stderr
+    recover(site, 3)
+    site.start(3)
+    site.wait_until_ready(3)
+    assert texts_at(site, 3) == ["before", "archived"]
 
 
 @scenario

@@ -3,6 +3,7 @@
 
 import os
 import pathlib
+import select
 import shutil
 import signal
 import socket
@@ -15,7 +16,7 @@ from pyharness.http_client import fetch
 from pyharness.hung_mount import hung_mount
 from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for
-from takeovers import joined_cluster
+from takeovers import joined_cluster, recover, texts_at
 
 
 def status_of(site, node, method, path, body=None):
@@ -121,7 +122,48 @@ def wrong_data_of_a_rolled_back_majority(site):
     site.wait_until_ready(2, 3)
     site.cli("carla", "send", "team", "after", node=2)
     site.restart(2, 3)
-    assert [event["text"] for event in site.objects("beto", "history", "team", node=3) if event.get("text")] == ["before", "waiting", "after"]
+    assert texts_at(site, 3) == ["before", "waiting", "after"]
+
+    site.stop(2, 3)
+    assert "has abandoned its history" in recover(site, 3).stderr
+    site.start(3)
+    site.wait_until_ready(3)
+    assert texts_at(site, 3) == ["before", "waiting", "after"]
+
+
+@scenario
+def wrong_data_of_a_replaced_majority(site):
+    backed_up_cluster(site)
+    assert site.token
+    site.stop(*site.nodes)
+    recover(site, 3)
+    start_and_await_hold(site, 1, 2)
+    wait_for_warning(site, "has replaced its cluster", 1, 2)
+    assert "new backup.destination" not in site.cluster(2, "accept-data-loss").stdout
+    site.wait_until_ready(1, 2)
+    site.send("ana", "team", "after")
+    site.wait_for_archive()
+
+
+@scenario
+def wrong_data_calls_no_webhook(site):
+    site.archive_continuously()
+    with socket.create_server((site.host, 0)) as receiver:
+        url = f"http://{site.host}:{receiver.getsockname()[1]}"
+        site.extra_config += f'[outbound]\nallow = ["{url}"]\n'
+        site.start_with_users()
+        for command in (("create", "alerts"), ("set-webhook", "alerts", url)):
+            site.run("chasqui", "admin", "bot", *command, "--data-dir", site.data(1))
+        site.send("ana", "alerts", "never answered")
+        roll_back(site, 1)
+        start_and_await_hold(site, 1)
+        site.stop(1)
+        while select.select([receiver], [], [], 0)[0]:
+            receiver.accept()[0].close()
+        start_and_await_hold(site, 1)
+        assert not select.select([receiver], [], [], 3)[0]
+        site.cluster(1, "accept-data-loss")
+        assert select.select([receiver], [], [], 60)[0]
 
 
 @scenario

@@ -14,7 +14,7 @@ void check_impostor(Cluster copy, Dice& dice) {
   absl::StatusCode code = absl::StatusCode::kFailedPrecondition;
   bool is_newcomer = false;
   bool is_held = false;
-  if (const std::uint64_t kind = dice.roll(0, 6); kind == 0) {
+  if (const std::uint64_t kind = dice.roll(0, 7); kind == 0) {
     who = "another cluster with the same name";
     copy.identity.set_id(std::string(identity::id_bytes, 'b'));
     process.binding.reset();
@@ -44,6 +44,10 @@ void check_impostor(Cluster copy, Dice& dice) {
     backup::format::Member& place = *copy.destination.other_heads.emplace_back().mutable_member();
     place.set_data_dir("/data");
     copy.settings.member = place;
+  } else if (kind == 7 && copy.destination.get(backup::claim_path).ok()) {
+    who = "a node whose cluster has been recovered without it";
+    is_held = true;
+    copy.destination.successors = {"recovery"};
   } else if (kind == 4 && stored.snapshots.back().index < log.entries.size()) {
     who = "a server that was rolled back and has caught up with other entries";
     log.entries.back().command += "other";
