@@ -117,18 +117,18 @@ def wrong_data_of_a_rolled_back_majority(site):
     start_and_await_hold(site, 2, 3)
     wait_for_warning(site, "has entries that this server lacks. Its data directory is an old copy", 2, 3)
     assert site.admin(2, "cluster")["without_leader"] == 0
-    site.cli("carla", "--timeout", 12, "send", site.group, "waiting", node=3, code=3)
+    assert "nothing was queued" in site.cli("carla", "--timeout", 12, "send", site.group, "refused", node=3, code=3).stderr
     assert "new backup.destination" in site.cluster(3, "accept-data-loss").stdout
     site.wait_until_ready(2, 3)
     site.cli("carla", "send", "team", "after", node=2)
     site.restart(2, 3)
-    assert texts_at(site, 3) == ["before", "waiting", "after"]
+    assert texts_at(site, 3) == ["before", "after"]
 
     site.stop(2, 3)
     assert "has abandoned its history" in recover(site, 3).stderr
     site.start(3)
     site.wait_until_ready(3)
-    assert texts_at(site, 3) == ["before", "waiting", "after"]
+    assert texts_at(site, 3) == ["before", "after"]
 
 
 @scenario
