@@ -24,7 +24,8 @@ def recover(site, node, *arguments, code=0, config=None):
 
 
 def restore(site, node, *arguments, code=0):
-    return site.run("chasqui", "backup", "restore", "--config", site.write_config(node), "--data-dir", site.data(node), *arguments, code=code)
+    own = ("--config", site.write_config(node), "--data-dir", site.data(node))
+    return site.run("chasqui", "backup", "restore", *own, *arguments, code=code)
 
 
 def joined_cluster(site, founder_config=""):
@@ -175,7 +176,8 @@ def takeover_of_nodes_by_online_commands(site):
     def run_everywhere_twice(*command, nodes=(1, 2, 3)):
         return [site.cluster(node, *command, code=None).returncode for node in nodes * 2]
 
-    for command in (["rescue"], ["accept-data-loss"], *([action, target] for action in ("replace", "drain", "remove") for target in (1, 9))):
+    of_a_node = [(action, target) for action in ("replace", "drain", "remove") for target in (1, 9)]
+    for command in (("rescue",), ("accept-data-loss",), *of_a_node):
         assert set(run_everywhere_twice(*command)) == {1}, command
     site.stop(3)
     shutil.rmtree(site.data(3))
@@ -216,7 +218,8 @@ def takeover_as_the_status_advises(site):
         site.cluster(node, "rescue", code=None)
     for _ in lost:
         site.run(*await_step(site, "drain"))
-    wait_for("the shards with a majority are repaired", lambda: all(len(set(lost) & set(place)) != 1 for place in site.admin(1, "cluster")["places"]))
+    wait_for("the shards with a majority are repaired",
+             lambda: all(len(set(lost) & set(place)) != 1 for place in site.admin(1, "cluster")["places"]))
     assert await_step(site, "recover") == shlex.split(later)
 
     site.stop(*survivors)

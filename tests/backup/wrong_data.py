@@ -170,7 +170,8 @@ def wrong_data_calls_no_webhook(site):
 def silent_backup_only_delays_a_start(site):
     with socket.create_server((site.host, 0)) as silent:
         pathlib.Path("s3.keys").write_text("id\nsecret\n")
-        site.extra_config = f'[backup]\ndestination = "http://{site.host}:{silent.getsockname()[1]}/backups"\ns3_keys = "s3.keys"\ns3_proxy = "none"\n'
+        url = f"http://{site.host}:{silent.getsockname()[1]}/backups"
+        site.extra_config = f'[backup]\ndestination = "{url}"\ns3_keys = "s3.keys"\ns3_proxy = "none"\n'
         site.start_with_users()
 
 

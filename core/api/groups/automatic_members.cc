@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "core/api/groups/managed_groups.h"
 #include "core/api/rows.h"
+#include "core/api/users.h"
 #include "core/base/bounds.h"
 #include "core/shard/group.h"
 
