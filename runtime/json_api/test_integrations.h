@@ -13,7 +13,7 @@ inline std::future<api::ExternalResponse> start_external(Integrations& integrati
                                                          const api::ExternalRequest& request) {
   const auto promise = std::make_shared<std::promise<api::ExternalResponse>>();
   auto future = promise->get_future();
-  integrations.run(request.SerializePartialAsString(), nullptr, [promise](const std::string& bytes) {
+  integrations.run(request.SerializePartialAsString(), "", nullptr, [promise](const std::string& bytes) {
     api::ExternalResponse response;
     const bool is_valid = response.ParseFromString(bytes);
     CHASQUI_ASSERT(is_valid, "a response has its required fields");
