@@ -118,8 +118,9 @@ class Recovery {
       remove_work();
       return is_alone;
     }
+    CHASQUI_TRY(begin_swap(job_, old_epoch()));
     for (Survivor& survivor : survivors_) survivor.stores.clear();
-    return swap_recovered_stores(job_, old_epoch());
+    return finish_swap(job_);
   }
 
  private:

@@ -55,27 +55,27 @@ absl::Status unlock_directory(const std::string& data_dir) {
   return storage::sync_directory(data_dir);
 }
 
-absl::Status finish_swap(Job& job) {
-  for (const std::string& data_dir : job.args.data_dirs) CHASQUI_TRY(swap_directory(job, data_dir));
-  Takeover::forget_attempt(job.args.data_dirs);
-  for (const std::string& data_dir : job.args.data_dirs) CHASQUI_TRY(unlock_directory(data_dir));
-  job.print("recovered: start the survivors, then add nodes with `chasqui cluster invite`");
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 std::string recovery_work_dir(const std::string& data_dir) {
   return data_dir + "/recovering";
 }
 
-absl::Status swap_recovered_stores(Job& job, HistoryEpoch old_epoch) {
+absl::Status begin_swap(const Job& job, HistoryEpoch old_epoch) {
   const std::string kept = absl::StrCat("before-recovery-", old_epoch.value());
   for (const std::string& data_dir : job.args.data_dirs)
     CHASQUI_TRY(storage::write_file(recovery_work_dir(data_dir), swap_file, kept));
   for (const std::string& data_dir : job.args.data_dirs)
     CHASQUI_TRY(storage::write_file(data_dir, incomplete_file, swap_advice));
-  return finish_swap(job);
+  return absl::OkStatus();
+}
+
+absl::Status finish_swap(Job& job) {
+  for (const std::string& data_dir : job.args.data_dirs) CHASQUI_TRY(swap_directory(job, data_dir));
+  Takeover::forget_attempt(job.args.data_dirs);
+  for (const std::string& data_dir : job.args.data_dirs) CHASQUI_TRY(unlock_directory(data_dir));
+  job.print("recovered: start the survivors, then add nodes with `chasqui cluster invite`");
+  return absl::OkStatus();
 }
 
 absl::StatusOr<bool> resume_swap(Job& job) {

@@ -13,8 +13,11 @@ namespace chasqui::restore {
 // Where a recovery builds the new contents of a data directory.
 [[nodiscard]] std::string recovery_work_dir(const std::string& data_dir);
 
-// Call it once the work directories of all of the job's data directories are complete, and their stores are closed.
-[[nodiscard]] absl::Status swap_recovered_stores(Job& job, HistoryEpoch old_epoch);
+// Call it once the work directories of all of the job's data directories are complete, while the locks of the old
+// stores still keep the servers from starting.
+[[nodiscard]] absl::Status begin_swap(const Job& job, HistoryEpoch old_epoch);
+// Call it once those stores are closed.
+[[nodiscard]] absl::Status finish_swap(Job& job);
 
 // Finishes an interrupted swap in the job's data directories. Returns false if there is none.
 [[nodiscard]] absl::StatusOr<bool> resume_swap(Job& job);
