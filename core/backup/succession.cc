@@ -27,7 +27,8 @@ WriterWatch::Verdict WriterWatch::observe(Now now, const NewestHeads& heads) {
 bool is_rival(const format::Successor& own, const std::set<std::string>& unfinished, const format::Successor& other) {
   if (other.id() == own.id() || unfinished.contains(other.id())) return false;
   // A restore needs an empty data directory, so an earlier successor in the same place is gone.
-  return !own.is_restore() || !std::ranges::equal(own.nodes(), other.nodes());
+  // A restored cluster names no nodes, because it refuses a node that is restored again.
+  return !own.is_restore() || (!other.nodes().empty() && !std::ranges::equal(own.nodes(), other.nodes()));
 }
 
 NewestHeads last_members(NewestHeads heads) {

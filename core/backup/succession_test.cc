@@ -37,6 +37,11 @@ TEST(Succession, only_an_interrupted_recovery_and_a_restore_in_the_same_place_ma
   EXPECT_FALSE(is_rival(successor("b", 1, false), {"a"}, first));
   EXPECT_FALSE(is_rival(successor("b", 1, true), {}, first));
   EXPECT_TRUE(is_rival(successor("b", 2, true), {}, first));
+
+  format::Successor cluster = successor("c", 1, true);
+  cluster.clear_nodes();
+  EXPECT_TRUE(is_rival(first, {}, cluster));
+  EXPECT_FALSE(is_rival(successor("b", 2, true), {}, cluster));
 }
 
 TEST(Succession, a_removed_node_and_an_older_version_supply_no_settings) {

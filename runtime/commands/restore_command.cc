@@ -150,6 +150,7 @@ Takeover::Plan plan_replacement(Job& job, const backup::NewestHeads& members, Ta
         "the original may still be running. For a test, pass --rehearsal, or the copy will send webhooks and push "
         "notifications");
   if (plan.kept_nodes.empty() || members.size() < 2) plan.root.reset();
+  plan.is_restored_cluster = !job.args.parallel.empty() || job.args.data_dirs.size() > 1;
   return plan;
 }
 
@@ -227,9 +228,7 @@ absl::Status run_restore(Job& job) {
   CHASQUI_ASSIGN(settings, find_missing_settings(job, history, members, config));
   Takeover takeover(job, plan_replacement(job, members, {root, name, parent, {}}));
   CHASQUI_TRY(takeover.check_others_are_stopped());
-  // The nodes of a restored cluster refuse strangers themselves, and a rehearsal replaces nothing.
-  const bool is_lone_server = !is_parallel && job.args.data_dirs.size() == 1 && !job.args.is_rehearsal;
-  if (is_lone_server) CHASQUI_TRY(takeover.check_is_only_successor());
+  if (!job.args.is_rehearsal) CHASQUI_TRY(takeover.check_is_only_successor());
   CHASQUI_ASSIGN(target, plan_target(job, config, source.cells()));
   std::vector<std::string> paths;
   for (const auto& [directory, plan] : target.plans) paths.push_back(directory);
@@ -260,7 +259,7 @@ absl::Status run_restore(Job& job) {
   if (status.ok() && job.args.location.is_s3() && !is_parallel) status = source.download_to(directories.downloads());
   if (status.ok())
     status = is_parallel ? restore_in_parallel(job, request, resumes) : restore_on_one_machine(job, request);
-  if (status.ok() && is_lone_server) status = takeover.announce();
+  if (status.ok() && !job.args.is_rehearsal) status = takeover.announce();
   CHASQUI_TRY(directories.end(status));
   for (const auto& [directory, plan] : target.plans)
     job.print(absl::StrCat("restored node ", plan.process.value(), ": start chasquid on ", directory));

@@ -58,7 +58,7 @@ Takeover::Takeover(Job& job, Plan plan) : job_(job), plan_(std::move(plan)) {
   }
   own_.set_id(unfinished_.empty() ? storage::random_store_id() : *unfinished_.begin());
   own_.set_is_restore(plan_.survivors.empty());
-  own_.mutable_nodes()->Assign(plan_.kept_nodes.begin(), plan_.kept_nodes.end());
+  if (!plan_.is_restored_cluster) own_.mutable_nodes()->Assign(plan_.kept_nodes.begin(), plan_.kept_nodes.end());
 }
 
 absl::Status Takeover::refuse_running(const std::vector<std::uint64_t>& nodes, const char* evidence) const {
@@ -98,6 +98,7 @@ absl::StatusOr<std::string> Takeover::find_rival() const {
     if (absl::IsDataLoss(other.status())) continue;  // A command that is refused removes its record.
     CHASQUI_TRY(other.status());
     if (!backup::is_rival(own_, unfinished_, *other)) continue;
+    if (other->nodes().empty()) return "restored at " + format_time(other->time_ms());
     return absl::StrCat(other->is_restore() ? "restored on " : "recovered from ",
                         number_list("node", {other->nodes().begin(), other->nodes().end()}, 10), " at ",
                         format_time(other->time_ms()));
@@ -114,7 +115,7 @@ absl::StatusOr<std::string> Takeover::find_rival() const {
 }
 
 absl::Status Takeover::check_is_only_successor() const {
-  if (job_.args.allows_second_cluster || !plan_.root) return absl::OkStatus();
+  if (job_.args.allows_second_cluster || plan_.is_restored_cluster || !plan_.root) return absl::OkStatus();
   CHASQUI_ASSIGN(rival, find_rival());
   if (rival.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(

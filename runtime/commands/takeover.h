@@ -23,6 +23,8 @@ class Takeover {
     std::set<std::uint64_t> kept_nodes;
     std::vector<PeerProcess> discarded = {};  // as far as their addresses are known
     std::vector<std::string> survivors = {};  // the data directories of a recovery; none: it is a restore
+    // A restore of several nodes. They refuse strangers themselves, so no other successor stands in its way.
+    bool is_restored_cluster = false;
   };
 
   Takeover(Job& job, Plan plan);

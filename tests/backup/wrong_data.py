@@ -16,7 +16,7 @@ from pyharness.http_client import fetch
 from pyharness.hung_mount import hung_mount
 from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for
-from takeovers import joined_cluster, recover, texts_at
+from takeovers import joined_cluster, recover, restore, texts_at
 
 
 def status_of(site, node, method, path, body=None):
@@ -143,6 +143,22 @@ def wrong_data_of_a_replaced_majority(site):
     site.wait_until_ready(1, 2)
     site.send("ana", "team", "after")
     site.wait_for_archive()
+
+
+@scenario
+def wrong_data_of_a_restored_majority(site):
+    backed_up_cluster(site)
+    assert site.token
+    site.stop(*site.nodes)
+    for node in site.nodes:
+        os.rename(site.data(node), f"old-{node}")
+    restore(site, 1, "--data-dir", site.data(2), "--data-dir", site.data(3))
+    for node in (2, 3):
+        put_back(site, node, f"old-{node}")
+    start_and_await_hold(site, 2, 3)
+    wait_for_warning(site, "has replaced its cluster", 2, 3)
+    site.stop(2, 3)
+    assert "already restored at" in recover(site, 2, code=1).stderr
 
 
 @scenario
