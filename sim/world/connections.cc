@@ -115,7 +115,7 @@ void Connections::connect_answered(Connection& connection) {
     }
   } else {
     connection.device_open = true;
-    device.client->set_server(listed_server(plan_, connection));
+    device.client->set_server(listed_server(plan_, connection, healed()));
     device.client->connected(device.now(now()), outputs);
   }
   world_.devices.carry_out(device, outputs);

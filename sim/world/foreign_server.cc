@@ -1,5 +1,7 @@
 #include "sim/world/foreign_server.h"
 
+#include <algorithm>
+
 #include "core/base/check.h"
 #include "proto/client.pb.h"
 #include "sim/draw.h"
@@ -11,9 +13,10 @@ bool reaches_foreign_server(const Plan& plan, Time now, std::uint64_t bits) {
   return now < client::LoginRefusals::doubt_max.ns / 2 && chance_ppm(bits, plan.knobs.foreign_ppm);
 }
 
-client::ListedServer listed_server(const Plan& plan, const Connection& connection) {
-  const std::uint32_t nodes = plan.is_cluster() ? plan.nodes : 1;
-  return {connection.is_foreign ? nodes : connection.node % nodes, plan.knobs.foreign_ppm != 0 ? nodes + 1 : nodes};
+client::ListedServer listed_server(const Plan& plan, const Connection& connection, bool is_healed) {
+  if (is_healed && !connection.is_foreign) return {0, 1};
+  const std::uint32_t urls = plan.is_cluster() ? std::min(plan.nodes, 5U) : 1;
+  return {connection.is_foreign ? urls : connection.node % urls, plan.knobs.foreign_ppm != 0 ? urls + 1 : urls};
 }
 
 std::string foreign_response(const std::string& request) {

@@ -14,8 +14,9 @@ namespace chasqui::sim {
 // Whether a connection that begins at `now` goes to that server. `bits` are random.
 [[nodiscard]] bool reaches_foreign_server(const Plan& plan, Time now, std::uint64_t bits);
 
-// The connection's entry in the device's list, which has the nodes of its cluster and then the foreign server.
-[[nodiscard]] client::ListedServer listed_server(const Plan& plan, const Connection& connection);
+// The connection's entry in the device's list, which has up to five URLs of its cluster and then the foreign server.
+// Once the faults have healed, the list has one load balancer, because a URL that stays dead prolongs a device's doubt.
+[[nodiscard]] client::ListedServer listed_server(const Plan& plan, const Connection& connection, bool is_healed);
 
 // Returns the ServerMessage that refuses the Hello in a ClientMessage, or "" if it has none.
 [[nodiscard]] std::string foreign_response(const std::string& request);
