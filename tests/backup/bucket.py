@@ -104,7 +104,7 @@ def attachment_outage(site):
         site.destroy()
 
     site.extra_config = ""
-    assert "warnings" not in site.restore()
+    assert [warning.split()[0] for warning in site.restore()["warnings"]] == ["media.object_store", "media.direct_transfers"]
     assert site.intact_files() == ["waiting.bin"]
     site.source = ("--from", "meanwhile")
     earlier = site.backup("restore", "--data-dir", "earlier", "--at", point)
