@@ -25,10 +25,14 @@ WriterWatch::Verdict WriterWatch::observe(Now now, const NewestHeads& heads) {
 }
 
 bool is_rival(const format::Successor& own, const std::set<std::string>& unfinished, const format::Successor& other) {
-  if (other.id() == own.id() || unfinished.contains(other.id())) return false;
+  // An attempt that leaves out one of its survivors is another recovery.
+  if (other.id() == own.id() || unfinished.contains(other.id()))
+    return !std::ranges::includes(own.nodes(), other.nodes());
+  if (!own.is_restore()) return true;
+  // A restored cluster names no nodes. They refuse a node that was restored separately.
+  if (own.nodes().empty() || other.nodes().empty()) return !other.is_restore();
   // A restore needs an empty data directory, so an earlier successor in the same place is gone.
-  // A restored cluster names no nodes, because it refuses a node that is restored again.
-  return !own.is_restore() || (!other.nodes().empty() && !std::ranges::equal(own.nodes(), other.nodes()));
+  return !std::ranges::equal(own.nodes(), other.nodes());
 }
 
 NewestHeads last_members(NewestHeads heads) {

@@ -42,6 +42,13 @@ TEST(Succession, only_an_interrupted_recovery_and_a_restore_in_the_same_place_ma
   cluster.clear_nodes();
   EXPECT_TRUE(is_rival(first, {}, cluster));
   EXPECT_FALSE(is_rival(successor("b", 2, true), {}, cluster));
+  EXPECT_TRUE(is_rival(cluster, {}, first));
+  EXPECT_FALSE(is_rival(cluster, {}, successor("b", 2, true)));
+
+  format::Successor of_two = first;
+  of_two.add_nodes(2);
+  EXPECT_TRUE(is_rival(first, {"a"}, of_two));
+  EXPECT_FALSE(is_rival(of_two, {"a"}, first));
 }
 
 TEST(Succession, a_removed_node_and_an_older_version_supply_no_settings) {

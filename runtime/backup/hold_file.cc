@@ -71,7 +71,8 @@ HoldText describe_hold(std::uint64_t token) {
     case HoldCause::Replaced: break;
   }
   return text("replaced",
-              "Stop it, empty its data directory, and let it join the new cluster. If the new cluster will never run "
+              "Stop it. If a recovery from this node was interrupted, run that again. Otherwise, empty its data "
+              "directory, and let it join the new cluster. If the new cluster will never run "
               "again, and you want to continue without what it has accepted");
 }
 

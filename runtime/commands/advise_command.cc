@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "absl/strings/str_cat.h"
+#include "core/backup/data_check.h"
 #include "core/base/shell_word.h"
 #include "core/identity/agreement.h"
 #include "net/admin_client.h"
@@ -15,6 +16,7 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/cluster/identity_file.h"
 #include "runtime/commands/job.h"
+#include "runtime/commands/takeover.h"
 #include "runtime/operations/store_layout.h"
 #include "storage/suspect.h"
 
@@ -79,6 +81,8 @@ absl::Status run_advise(Job& job) {
   if (query_admin_socket(data_dir, "stats").ok()) return advise(job, "status", "This node is running. Run", status);
   if (const absl::Status complete = check_not_incomplete(data_dir); !complete.ok())
     return advise(job, "resume", std::string(complete.message()), "");
+  if (Takeover::has_attempt(data_dir))
+    return advise(job, "resume", "a recovery from this node was interrupted: run the same command again", "");
   CHASQUI_ASSIGN(loss, find_loss(data_dir));
   const absl::StatusOr<peer::Welcome> member = read_member(data_dir);
   if (const auto record = read_identity(data_dir);
@@ -92,6 +96,12 @@ absl::Status run_advise(Job& job) {
   if (const auto format = storage::read_format(store_directory_in(data_dir, 0)); loss.empty() && format.ok()) {
     const auto hold =
         backup::HoldFile(data_dir, backup::canonical_destination(job.args.location), format->store).hold();
+    if (hold && backup::cause_of_hold(hold->token()) == backup::HoldCause::Replaced) {
+      return advise(job, "invite",
+                    "A recovery or a restore has replaced this node's cluster, so do not restore. Start the new "
+                    "cluster, empty this data directory, and let the node join. For that, run this on the new cluster",
+                    "chasqui cluster invite");
+    }
     if (hold) loss = "this node has the wrong data: " + hold->evidence();
   }
   if (loss.empty() && !member.ok()) loss = backup::empty_start_warning(data_dir);

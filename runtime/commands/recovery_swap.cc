@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -14,11 +15,16 @@ namespace chasqui::restore {
 namespace {
 
 constexpr const char* swap_file = "SWAP";  // in a complete work directory: the name of the folder for the old stores
-constexpr const char* swap_advice =
-    "a recovery was interrupted: to finish it, run the same `chasqui cluster recover` command again";
 
-bool is_being_swapped(const std::string& data_dir) {
-  return check_not_incomplete(data_dir).message() == swap_advice;
+// It has the number of survivors, so that a command which leaves one out does not recognize the swap as its own.
+std::string swap_advice(const Job& job) {
+  const std::size_t survivors = job.args.data_dirs.size();
+  return absl::StrCat("a recovery was interrupted: to finish it, run the same `chasqui cluster recover` command again",
+                      survivors > 1 ? absl::StrCat(", with all ", survivors, " data directories") : "");
+}
+
+bool is_being_swapped(const Job& job, const std::string& data_dir) {
+  return check_not_incomplete(data_dir).message() == swap_advice(job);
 }
 
 absl::StatusOr<std::string> read_pending_swap(const std::string& data_dir) {
@@ -49,8 +55,8 @@ absl::Status swap_directory(Job& job, const std::string& data_dir) {
   return absl::OkStatus();
 }
 
-absl::Status unlock_directory(const std::string& data_dir) {
-  if (!is_being_swapped(data_dir)) return absl::OkStatus();
+absl::Status unlock_directory(const Job& job, const std::string& data_dir) {
+  if (!is_being_swapped(job, data_dir)) return absl::OkStatus();
   std::filesystem::remove(data_dir + "/" + incomplete_file);
   return storage::sync_directory(data_dir);
 }
@@ -66,26 +72,26 @@ absl::Status begin_swap(const Job& job, HistoryEpoch old_epoch) {
   for (const std::string& data_dir : job.args.data_dirs)
     CHASQUI_TRY(storage::write_file(recovery_work_dir(data_dir), swap_file, kept));
   for (const std::string& data_dir : job.args.data_dirs)
-    CHASQUI_TRY(storage::write_file(data_dir, incomplete_file, swap_advice));
+    CHASQUI_TRY(storage::write_file(data_dir, incomplete_file, swap_advice(job)));
   return absl::OkStatus();
 }
 
 absl::Status finish_swap(Job& job) {
   for (const std::string& data_dir : job.args.data_dirs) CHASQUI_TRY(swap_directory(job, data_dir));
   Takeover::forget_attempt(job.args.data_dirs);
-  for (const std::string& data_dir : job.args.data_dirs) CHASQUI_TRY(unlock_directory(data_dir));
+  for (const std::string& data_dir : job.args.data_dirs) CHASQUI_TRY(unlock_directory(job, data_dir));
   job.print("recovered: start the survivors, then add nodes with `chasqui cluster invite`");
   return absl::OkStatus();
 }
 
 absl::StatusOr<bool> resume_swap(Job& job) {
   const std::vector<std::string>& data_dirs = job.args.data_dirs;
-  if (std::ranges::none_of(data_dirs, is_being_swapped)) return false;
-  const auto may_have_served = [](const std::string& one) {
-    return !is_being_swapped(one) && read_pending_swap(one).ok();
+  if (std::ranges::none_of(data_dirs, std::bind_front(&is_being_swapped, std::cref(job)))) return false;
+  const auto may_have_served = [&job](const std::string& one) {
+    return !is_being_swapped(job, one) && read_pending_swap(one).ok();
   };
   if (std::ranges::any_of(data_dirs, may_have_served)) {  // Nothing is moved until all are locked, so start over.
-    for (const std::string& data_dir : data_dirs) CHASQUI_TRY(unlock_directory(data_dir));
+    for (const std::string& data_dir : data_dirs) CHASQUI_TRY(unlock_directory(job, data_dir));
     return false;
   }
   job.result["resumed"] = true;

@@ -115,7 +115,7 @@ absl::StatusOr<std::string> Takeover::find_rival() const {
 }
 
 absl::Status Takeover::check_is_only_successor() const {
-  if (job_.args.allows_second_cluster || plan_.is_restored_cluster || !plan_.root) return absl::OkStatus();
+  if (job_.args.allows_second_cluster || !plan_.root) return absl::OkStatus();
   CHASQUI_ASSIGN(rival, find_rival());
   if (rival.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
@@ -137,6 +137,11 @@ absl::Status Takeover::announce() {
   absl::Status status = check_is_only_successor();
   if (!status.ok() && plan_.root->remove(path).ok()) forget_attempt(plan_.survivors);
   return status;
+}
+
+bool Takeover::has_attempt(const std::string& survivor) {
+  std::error_code ignored;
+  return std::filesystem::exists(survivor + "/" + attempt_file, ignored);
 }
 
 void Takeover::forget_attempt(const std::vector<std::string>& survivors) {

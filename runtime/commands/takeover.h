@@ -23,8 +23,7 @@ class Takeover {
     std::set<std::uint64_t> kept_nodes;
     std::vector<PeerProcess> discarded = {};  // as far as their addresses are known
     std::vector<std::string> survivors = {};  // the data directories of a recovery; none: it is a restore
-    // A restore of several nodes. They refuse strangers themselves, so no other successor stands in its way.
-    bool is_restored_cluster = false;
+    bool is_restored_cluster = false;         // a restore of several nodes
   };
 
   Takeover(Job& job, Plan plan);
@@ -38,6 +37,8 @@ class Takeover {
   [[nodiscard]] absl::Status announce();
   // Call it once the data directories are complete. Until then, the same survivors can repeat the command.
   static void forget_attempt(const std::vector<std::string>& survivors);
+  // Whether the data directory belongs to a recovery that was announced and has not finished.
+  [[nodiscard]] static bool has_attempt(const std::string& survivor);
 
  private:
   [[nodiscard]] absl::Status refuse_running(const std::vector<std::uint64_t>& nodes, const char* evidence) const;

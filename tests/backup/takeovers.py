@@ -123,6 +123,7 @@ def takeover_by_an_interrupted_recovery(site):
     recover(site, 1, code=1)
     obstacle.rmdir()
     assert "already recovered" in recover(site, 2, code=1).stderr
+    assert "was interrupted" in site.cluster(1, "advise", "--config", site.write_config(1)).stdout
     obstacle = site.data(1) / "before-recovery-1/store/file"  # Now it fails in the middle of the swap.
     obstacle.mkdir(parents=True)
     recover(site, 1, code=1)
@@ -225,7 +226,13 @@ def takeover_as_the_status_advises(site):
     site.stop(*survivors)
     for node in survivors:
         later = later.replace(f"CONFIG_OF_NODE_{node}", str(site.write_config(node))).replace(f"DATA_OF_NODE_{node}", str(site.data(node)))
-    site.run(*shlex.split(later.replace("--dry-run", "--lost-nodes-are-stopped")))
+    command = shlex.split(later.replace("--dry-run", "--lost-nodes-are-stopped"))
+    obstacle = site.data(survivors[-1]) / "before-recovery-1/store/file"
+    obstacle.mkdir(parents=True)
+    site.run(*command, code=1)
+    obstacle.rmdir()
+    assert "with all 3 data directories" in recover(site, 1, code=1).stderr
+    site.run(*command)
     site.start(*survivors)
     assert_nothing_is_lost(site, *survivors)
 
