@@ -116,7 +116,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void input(Now now, InspectCall& in, Outputs& out) { inspect_shard(*this, now, in, out); }
   void input(Now, ExternalDone& in, Outputs&) { tasks_.take(in); }
   void input(Now now, ConfirmLeadership&, Outputs& out) { archive_.request_confirmations(now, out); }
-  void input(Now, ArchiveProgress& in, Outputs&) { archive_.set_progress(std::move(in)); }
+  void input(Now now, ArchiveProgress& in, Outputs&) { archive_.set_progress(now, std::move(in)); }
   void input(Now now, CallAbandoned& in, Outputs& out);
   void input(Now now, FileCall& in, Outputs& out);
   void input(Now now, BlobHere& in, Outputs& out);

@@ -89,12 +89,14 @@ bool ArchiveGate::is_archived(ShardId shard, RaftIndex index) const {
   return shard.value() < progress_.archived.size() && index <= progress_.archived[shard.value()];
 }
 
-void ArchiveGate::set_progress(ArchiveProgress progress) {
+void ArchiveGate::set_progress(Now now, ArchiveProgress progress) {
   for (const Shard* shard : shards_.held()) {
     if (shard->led() && !may_propose(*shard)) shards_.touch(shard->id);
   }
+  const bool has_new_state = progress.data != progress_.data;
   progress_ = std::move(progress);
   leadership_.set_data_in_doubt(progress_.data != DataState::Trusted);
+  if (has_new_state) leadership_.tell_clock(now);  // or its peers take a ready node for unfit until the next heartbeat
   std::erase_if(waits_, [this](const auto& wait) { return is_archived(wait.first, wait.second.index); });
 }
 

@@ -36,7 +36,7 @@ class ArchiveGate {
   void confirm(Now now, Shard& shard) const;  // in each turn of a led shard
   [[nodiscard]] std::vector<ReplicaPosition> positions(Now now) const;
 
-  void set_progress(ArchiveProgress progress);
+  void set_progress(Now now, ArchiveProgress progress);
   [[nodiscard]] bool may_propose(const Shard& shard) const;
   // Returns true if the snapshot at `index` must not be sent to `puller` yet.
   [[nodiscard]] bool delays(Now now, const Shard& shard, NodeId puller, RaftIndex index, Outputs& out);
