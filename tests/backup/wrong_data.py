@@ -142,7 +142,7 @@ def wrong_data_of_a_replaced_majority(site):
     site.stop(1)
     assert "chasqui cluster invite" in site.cluster(1, "advise", "--config", site.write_config(1)).stdout
     os.rename(site.data(1), "old-1")
-    assert "already recovered from node 3" in restore(site, 1, "--parallel", "exchange", code=1).stderr
+    assert "already recovered from node 3" in restore(site, 1, "--nodes", 3, code=1).stderr
     os.rename("old-1", site.data(1))
     site.start(1)
     assert "new backup.destination" not in site.cluster(2, "accept-data-loss").stdout

@@ -91,7 +91,7 @@ test('another_cluster_in_the_list_logs_nobody_out', options, async (context) => 
   const gema = await nodes[1].open('gema');
   await gema.api.beginTotp(password);
   await transferFile(gema);
-  assert.notDeepEqual(third.seen('GET /v1/connect'), []);
+  assert.match(stranger.log(), /session_refused/);
 });
 
 test('a_single_server_is_not_probed', options, async () => {
