@@ -46,6 +46,17 @@ test('a_waiting_return_is_approved_and_the_name_of_a_leaver_is_released', async 
   await admin.shows('Active', admin.fact('Status'));
 
   await scim('PUT', `/${id}`, { active: false });
+  for (const displayName of ['Carla Vega', 'Dora Rojas'])
+    await assert.rejects(scim('PUT', `/${id}`, { active: true, displayName }), /409/);
+  await page.reload();
+  await admin.shows('Different returns are waiting');
+  await admin.checkView('scim_returns');
+  await page.getByRole('button', { name: 'Approve return' }).first().click();
+  await admin.submit();
+  await admin.shows('Active', admin.fact('Status'));
+  assert.equal((await server.admin<{ name: string }>('GET', '/v1/admin/users/carla')).name, 'Carla Vega');
+
+  await scim('PUT', `/${id}`, { active: false });
   await page.reload();
   await admin.shows('reactivate the person at the identity provider');
   assert.equal(await page.getByRole('button', { name: 'Restore' }).count(), 0);
