@@ -1,5 +1,6 @@
 #include "sim/invariants/i68_calls.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "absl/strings/numbers.h"
@@ -19,6 +20,7 @@ void CallAgreement::see(Time at, const Fact& fact) {
   }
   const auto* observed = fact.get_if<CallObserved>();
   if (observed == nullptr || observed->update->has_send()) return;
+  ids_[observed->device].emplace(observed->user, observed->id);
   const client::CallUpdate& update = *observed->update;
   Local& local = local_[{observed->device, observed->incarnation, update.conversation(), update.id()}];
   update.has_state() ? check_state(at, *observed, local) : check_signal(at, *observed, local);
@@ -57,6 +59,13 @@ void CallAgreement::check_state(Time at, const CallObserved& fact, Local& local)
   }
 }
 
+bool CallAgreement::is_same_device(UserId user, DeviceId one, DeviceId other) const {
+  const auto had_both = [&](const auto& device) {
+    return device.second.contains({user, one}) && device.second.contains({user, other});
+  };
+  return one == other || std::ranges::any_of(ids_, had_both);
+}
+
 void CallAgreement::check_signal(Time at, const CallObserved& fact, Local& local) {
   std::uint64_t user = 0;
   std::uint32_t device = 0;
@@ -66,7 +75,7 @@ void CallAgreement::check_signal(Time at, const CallObserved& fact, Local& local
                               absl::SimpleAtoi(words[1], &device) && absl::SimpleAtoi(words[2], &number);
   const auto conversation = ConversationId::parse(fact.update->conversation());
   const bool is_from_peer = is_well_formed && conversation && conversation->other_than(fact.user) == UserId(user) &&
-                            device == local.state.peer_device();
+                            is_same_device(UserId(user), DeviceId(device), DeviceId(local.state.peer_device()));
   check(local.state.phase() == CallState::ACTIVE && is_from_peer && number > local.signal, at, [&] {
     return absl::StrCat("device ", fact.device, " got the signal \"", fact.update->signal(), "\" after number ",
                         local.signal, ": ", local.state.ShortDebugString());

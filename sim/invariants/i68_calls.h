@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -35,10 +36,13 @@ class CallAgreement : public Invariant {
 
   void check_state(Time at, const CallObserved& fact, Local& local);
   void check_signal(Time at, const CallObserved& fact, Local& local);
+  // Whether one device has had both IDs. A signal names the ID that its sender had when it was queued.
+  [[nodiscard]] bool is_same_device(UserId user, DeviceId one, DeviceId other) const;
 
   std::map<std::pair<std::string, std::uint64_t>, Agreed> agreed_;  // by conversation and seq
   // By device, incarnation, conversation and the call's ID.
   std::map<std::tuple<std::uint32_t, std::uint64_t, std::string, std::uint64_t>, Local> local_;
+  std::map<std::uint32_t, std::set<std::pair<UserId, DeviceId>>> ids_;  // by device
   const Model* model_ = nullptr;
   bool is_restored_ = false;  // Seqs may then be reused.
 };
