@@ -1,11 +1,22 @@
 #include "core/backup/succession.h"
 
 #include <algorithm>
+#include <functional>
+#include <optional>
 
 namespace chasqui::backup {
 
 std::string successors_folder(const std::string& history) {
   return "successors/" + history + "/";
+}
+
+std::vector<StreamName> streams_newest_first(const std::vector<std::string>& names) {
+  std::vector<StreamName> streams;
+  for (const std::string& name : names) {
+    if (const std::optional<StreamName> stream = StreamName::of_head(name)) streams.push_back(*stream);
+  }
+  std::ranges::sort(streams, std::greater<>());
+  return streams;
 }
 
 identity::Lease lease_of(const format::StreamHead& head) {

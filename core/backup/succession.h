@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/backup/names.h"
 #include "core/identity/copies.h"
 #include "proto/backup.pb.h"
 
@@ -19,6 +20,9 @@ using NewestHeads = std::map<std::uint64_t, format::StreamHead>;  // by node
 
 // The folder of the destination, outside the history, that has a format::Successor for each replacement.
 [[nodiscard]] std::string successors_folder(const std::string& history);
+
+// The streams whose heads are among the catalog's `names`. Each node's newest stream precedes its older ones.
+[[nodiscard]] std::vector<StreamName> streams_newest_first(const std::vector<std::string>& names);
 
 // A running process replaces its head in every round.
 [[nodiscard]] identity::Lease lease_of(const format::StreamHead& head);

@@ -1,8 +1,5 @@
 #include "runtime/backup/members.h"
 
-#include <functional>
-#include <set>
-
 #include "net/address.h"
 #include "runtime/cluster/identity_file.h"
 #include "runtime/config/shared_settings.h"
@@ -33,12 +30,8 @@ format::Member describe_member(const Config& config) {
 
 absl::StatusOr<NewestHeads> read_newest_heads(const Repository& history) {
   CHASQUI_ASSIGN(names, history.list(catalog_folder));
-  std::set<StreamName, std::greater<>> streams;
-  for (const std::string& name : names) {
-    if (const std::optional<StreamName> stream = StreamName::of_head(name)) streams.insert(*stream);
-  }
   NewestHeads heads;
-  for (const StreamName& stream : streams) {
+  for (const StreamName& stream : streams_newest_first(names)) {
     if (heads.contains(stream.node)) continue;
     absl::StatusOr<format::StreamHead> head = history.read<format::StreamHead>(stream.head_path());
     if (absl::IsDataLoss(head.status())) continue;

@@ -12,11 +12,9 @@ namespace {
 
 backup::NewestHeads newest_heads_in(const MemoryDestination& destination) {
   backup::NewestHeads heads;
-  for (const std::string& name : destination.list(backup::catalog_folder)) {
-    const std::optional<backup::StreamName> stream = backup::StreamName::of_head(name);
+  for (const backup::StreamName& stream : backup::streams_newest_first(destination.list(backup::catalog_folder))) {
     backup::format::StreamHead head;
-    if (!stream || !head.ParseFromString(destination.objects.at(stream->head_path()).content)) continue;
-    if (head.time_ms() >= heads[stream->node].time_ms()) heads[stream->node] = head;
+    if (head.ParseFromString(destination.objects.at(stream.head_path()).content)) heads.emplace(stream.node, head);
   }
   return heads;
 }
