@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "cli/args/message_arguments.h"
+
 namespace chasqui::cli {
 namespace {
 
@@ -94,7 +96,7 @@ void add_group_command(CLI::App& grammar, Options& options) {
   CLI::App* group = grammar.add_subcommand("group", "Create, inspect and manage groups");
   group->require_subcommand(1);
   group->fallthrough();
-  group->add_flag("-y,--yes", options.chats.is_confirmed, "Do not ask to confirm a group that was named by a prefix");
+  add_prefix_confirmation(*group, options);
   group->final_callback([&options] { options.command = Command::Group; });
 
   CLI::App* create = action(*group, options, "create", "Create a group and print its ID");

@@ -48,7 +48,7 @@ void add_about(CLI::App& grammar, Options& options) {
       if (about.command != Command::React) said->required();
     }
     if (about.command == Command::Delete) {
-      sub->add_flag("-y,--yes", options.chats.is_confirmed, "Do not ask to confirm a group that was named by a prefix");
+      add_prefix_confirmation(*sub, options);
       sub->add_flag("--for-me", options.for_me, "Hide the message only for you, on all your devices");
     }
     join_words(*sub, options, about.command);
@@ -80,7 +80,7 @@ void add_contents(CLI::App& grammar, Options& options) {
   CLI::App* timer = add_command(grammar, options, Command::Timer, "timer",
                                 "Make a conversation's new messages disappear for everyone after a set time");
   add_who(*timer, options);
-  timer->add_flag("-y,--yes", options.chats.is_confirmed, "Do not ask to confirm a group that was named by a prefix");
+  add_prefix_confirmation(*timer, options);
   timer->add_option("TIME", options.words, "Time until messages disappear, such as 30s, 10m, 24h or 7d, or off")
       ->required()
       ->expected(1)
@@ -167,6 +167,10 @@ void add_people(CLI::App& grammar, Options& options) {
 }
 
 }  // namespace
+
+void add_prefix_confirmation(CLI::App& sub, Options& options) {
+  sub.add_flag("-y,--yes", options.chats.is_confirmed, "Do not ask to confirm a group that was named by a prefix");
+}
 
 void add_seq(CLI::App& sub, Options& options) {
   sub.add_option("SEQ", options.seq, "Sequence number of the message, as shown by `chasqui history --numbers`")

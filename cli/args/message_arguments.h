@@ -12,6 +12,9 @@ constexpr const char* who_words = "Username (@ is optional), or a group's title 
 // Adds the required operand SEQ.
 void add_seq(CLI::App& sub, Options& options);
 
+// Adds --yes to a destructive command that completes a group's name.
+void add_prefix_confirmation(CLI::App& sub, Options& options);
+
 // A command of the grammar, which falls back on the common options.
 CLI::App* add_command(CLI::App& grammar, Options& options, Command command, const char* name, const char* description);
 
