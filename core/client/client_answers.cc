@@ -418,7 +418,7 @@ bool ClientImpl::on_error(MonoTime now, const Request& request, const Error& err
   switch (request.asked) {
     case Asked::Hello:
       if (error.code() == UNAUTHENTICATED && error.device() == 0 &&
-          error.details().reason() == ErrorDetails::UNSPECIFIED) {
+          error.details().reason() == ErrorDetails::UNSPECIFIED && !CHASQUI_CANARY("first_refusal_believed")) {
         if (const LoginRefusals::Verdict verdict = refusals_.add(now); verdict != LoginRefusals::Verdict::Believe) {
           if (verdict == LoginRefusals::Verdict::AskAtOnce) link_.on_refused();
           lose(now, advised, false, true, out);

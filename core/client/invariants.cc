@@ -35,6 +35,7 @@ void ClientImpl::check_invariants() const {
   settings_.check_invariants();
   journal_.check_invariants();
   link_.check_invariants();
+  refusals_.check_invariants();
   requests_.check_invariants();
   outbox_.check_invariants(requests_);
   inbox_.check_invariants(requests_);
@@ -60,6 +61,11 @@ void Link::check_invariants() const {
   CHASQUI_ASSERT(!is_up() || generation_ > 0, "each connection has a generation");
   CHASQUI_ASSERT(!held_ || (!is_up() && state_ != State::Connecting), "a link that is held does not connect");
   CHASQUI_ASSERT(state_ != State::Live || failures_ == 0, "an answered Hello resets the backoff");
+}
+
+void LoginRefusals::check_invariants() const {
+  CHASQUI_ASSERT(refusers_.size() <= refusals_ && refusers_.empty() == (refusals_ == 0), "each refusal has a server");
+  CHASQUI_ASSERT(refusers_.size() <= server_.count, "only a listed server's refusal is doubted");
 }
 
 void Requests::check_invariants() const {

@@ -49,6 +49,8 @@ class LoginRefusals {
     refusals_ = 0;
   }
 
+  void check_invariants() const;  // invariants.cc
+
  private:
   ListedServer server_;
   std::set<std::uint32_t> refusers_;
