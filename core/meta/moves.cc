@@ -9,6 +9,7 @@
 
 #include "core/base/check.h"
 #include "core/base/points.h"
+#include "core/meta/fatal_pairs.h"
 #include "core/meta/map_shard.h"
 #include "core/wire/map_delta.h"
 
@@ -16,6 +17,11 @@ namespace chasqui::meta {
 namespace {
 
 constexpr std::size_t homes_at_once = 64;  // each pauses its shard for a round trip
+
+struct Requirements {
+  std::size_t held_below = SIZE_MAX;
+  bool is_urgent = false;  // A node that can begin now is better than one that adds no fatal pair.
+};
 
 class Planner {
  public:
@@ -30,6 +36,7 @@ class Planner {
     bool drains = false;
     std::vector<ShardId> shards;  // that it was to hold before these moves, and is not pinned to
     std::size_t held = 0;         // all that it is to hold
+    std::size_t share = 0;        // what it will hold at least, once all nodes are even
     std::size_t homes = 0;
     std::size_t coming = 0;
     std::size_t going = 0;
@@ -45,6 +52,7 @@ class Planner {
   using Rank = std::tuple<std::size_t, std::size_t, NodeId>;  // held, coming: the least takes the next replica
 
   void survey();
+  void assign_shares();
   void grow(ShardId shard);
   [[nodiscard]] bool add_third(ShardId shard);
   void repair(ShardId shard);
@@ -55,8 +63,13 @@ class Planner {
   [[nodiscard]] NodeId misplaced(const Lying& lying) const;
   [[nodiscard]] bool is_majority_up(const Lying& lying) const;
   [[nodiscard]] bool is_at_rest(const Lying& lying) const;
+  [[nodiscard]] bool shares_zone(std::uint32_t one, std::uint32_t other) const;  // and must not
+  [[nodiscard]] bool may_take(const Member& taker, const Lying& lying, const std::vector<NodeId>& others) const;
+  [[nodiscard]] NodeId emptiest_for(const Lying& lying, const std::vector<NodeId>& others) const;
   // For a replica of that shard, beside these others; 0: nobody could take one.
-  [[nodiscard]] NodeId best_for(const Lying& lying, const std::vector<NodeId>& others) const;
+  [[nodiscard]] NodeId best_for(const Lying& lying, const std::vector<NodeId>& others,
+                                Requirements required = {}) const;
+  [[nodiscard]] std::vector<FatalPairs::Process> processes_of(const std::vector<NodeId>& nodes) const;
   [[nodiscard]] bool has_room(NodeId from, NodeId to) const;
   void move(ShardId shard, std::vector<NodeId> replicas);
   void choose_home(std::vector<NodeId>& replicas);
@@ -66,6 +79,8 @@ class Planner {
   std::map<NodeId, Load> loads_;
   std::map<ShardId, Lying> shards_;
   std::map<std::uint32_t, std::set<Rank>> takers_;  // by zone
+  std::multimap<FatalPairs::Process, NodeId> nodes_by_process_;
+  FatalPairs pairs_;  // once all moves have ended
   bool keeps_zones_apart_ = false;
   bool are_too_many_away_ = false;
   Moves moves_;
@@ -97,11 +112,13 @@ Planner::Planner(const Placement& placement, std::uint32_t region, const LifeOf&
     load.member = member;
     load.life = life_of(member.node);
     load.drains = placement.drains(member.node);
+    nodes_by_process_.emplace(member.domain, member.node);
   }
   for (const ShardId shard : shards_in_region(placement.cells(), region)) {
     Lying& lying = shards_[shard];
     lying = {placement.holders_of(shard), placement.replicas_of(shard), placement.moves_since(shard) != 0, false};
     ++loads_.at(lying.replicas.front()).homes;
+    pairs_.count(processes_of(lying.replicas), 1);
     for (const Holder& holder : lying.holders) {
       Load& load = loads_.at(holder.node);
       ++(holder.goes ? load.going : load.held);
@@ -131,7 +148,25 @@ void Planner::survey() {
   if (are_too_many_away_ && is_any_gone) moves_.held_back = away.size();
 }
 
+// With exactly three zones, each of them holds every shard once.
+void Planner::assign_shares() {
+  const auto stays = [](const Load& load) { return !load.drains && load.life != Life::Gone; };
+  std::map<std::uint32_t, std::size_t> nodes_by_zone;
+  std::size_t nodes = 0;
+  for (const auto& [node, load] : loads_) {
+    if (!stays(load)) continue;
+    ++nodes_by_zone[load.member.zone];
+    ++nodes;
+  }
+  for (auto& [node, load] : loads_) {
+    if (!stays(load)) continue;
+    load.share = nodes_by_zone.size() == replicas_wanted ? shards_.size() / nodes_by_zone.at(load.member.zone)
+                                                         : replicas_wanted * shards_.size() / nodes;
+  }
+}
+
 Moves Planner::plan() {
+  assign_shares();
   for (const auto& [shard, lying] : shards_) {
     if (lying.replicas.size() == 1) {
       grow(shard);
@@ -146,6 +181,7 @@ Moves Planner::plan() {
   return std::move(moves_);
 }
 
+// No shares are assigned: a new cell gets all new accounts, so it is spread instead of filling one node after another.
 std::vector<Move> Planner::place(const std::vector<ShardId>& shards, std::size_t replicas) {
   std::vector<Move> places;
   for (const ShardId shard : shards) {
@@ -156,6 +192,7 @@ std::vector<Move> Planner::place(const std::vector<ShardId>& shards, std::size_t
       nodes.push_back(next);
       count(next, true, false);
     }
+    pairs_.count(processes_of(nodes), 1);
     choose_home(nodes);
     places.push_back({shard, std::move(nodes)});
   }
@@ -175,7 +212,7 @@ void Planner::grow(ShardId shard) {
 // A recovery with two survivors leaves two replicas. Returns false if no node can take the third.
 bool Planner::add_third(ShardId shard) {
   const Lying& lying = shards_.at(shard);
-  const NodeId third = best_for(lying, lying.replicas);
+  const NodeId third = best_for(lying, lying.replicas, {.is_urgent = true});
   if (!third || lying.moves) return false;
   if (is_majority_up(lying) && has_room({}, third)) move(shard, with(lying.replicas, third));
   return true;
@@ -206,7 +243,7 @@ void Planner::repair(ShardId shard) {
   const NodeId from = misplaced(lying);
   if (!from || !is_majority_up(lying)) return;
   const std::vector<NodeId> others = without(lying.replicas, from);
-  const NodeId to = best_for(lying, others);
+  const NodeId to = best_for(lying, others, {.is_urgent = !loads_.at(from).is_up()});
   for (const Holder& holder : lying.holders) {
     // Who drains keeps it too, where it would wait for a node that is gone.
     const bool may_stay = !must_leave(holder.node) || (!to && !loads_.at(from).is_up());
@@ -217,17 +254,28 @@ void Planner::repair(ShardId shard) {
   if (to && has_room(from, to)) move(shard, with(others, to));
 }
 
-// Of its shards the one that the emptiest node could take; no node: none would be the better for it.
+// The move that leaves the fewest fatal pairs; no node: none would be the better for it. The best shard may be one
+// whose other replica is moving. The giver then waits for it, so that the three replicas of a shard end up together.
 std::pair<ShardId, NodeId> Planner::best_to_give(const Load& giver) const {
   std::pair<ShardId, NodeId> best;
-  std::size_t least = giver.held - 1;
+  std::tuple<std::int64_t, bool, std::size_t> best_rank;
   for (const ShardId shard : giver.shards) {
     const Lying& lying = shards_.at(shard);
-    if (!is_at_rest(lying) || lying.replicas.size() == 1) continue;
-    const NodeId to = best_for(lying, without(lying.replicas, giver.member.node));
-    if (!to || loads_.at(to).held >= least) continue;
-    least = loads_.at(to).held;
+    const std::vector<NodeId> others = without(lying.replicas, giver.member.node);
+    const auto is_up = [this](NodeId node) { return loads_.at(node).is_up(); };
+    const auto is_coming = [&](const Holder& holder) { return holder.node == giver.member.node && holder.comes; };
+    if (others.empty() || others.size() == lying.replicas.size() || !std::ranges::all_of(lying.replicas, is_up) ||
+        std::ranges::any_of(lying.holders, is_coming))
+      continue;
+    const NodeId to = best_for(lying, others, {.held_below = giver.held - 1});
+    if (!to) continue;
+    const std::vector<FatalPairs::Process> beside = processes_of(others);
+    const std::tuple rank{
+        pairs_.cost(loads_.at(to).member.domain, beside) - pairs_.cost(giver.member.domain, beside, true),
+        !is_at_rest(lying), loads_.at(to).held};
+    if (best.second && rank >= best_rank) continue;
     best = {shard, to};
+    best_rank = rank;
   }
   return best;
 }
@@ -235,18 +283,19 @@ std::pair<ShardId, NodeId> Planner::best_to_give(const Load& giver) const {
 void Planner::even_out_replicas() {
   std::priority_queue<std::pair<std::size_t, NodeId>> givers;
   for (const auto& [node, load] : loads_) givers.emplace(load.held, node);
-  std::size_t least = 2;  // that a giver holds: as many as one that would give if there were room
-  while (!givers.empty() && givers.top().first >= least) {
+  std::size_t waiting_most = 0;  // that a giver holds which would give if it could
+  while (!givers.empty() && givers.top().first >= 2) {
     const Load& giver = loads_.at(givers.top().second);
     const NodeId from = giver.member.node;
     givers.pop();
+    if (giver.held < waiting_most && giver.held <= giver.share + 1) continue;  // It might have to take one back.
     const auto [shard, to] = best_to_give(giver);
     if (!to) continue;
-    if (has_room(from, to)) {
+    if (has_room(from, to) && is_at_rest(shards_.at(shard))) {
       move(shard, with(without(shards_.at(shard).replicas, from), to));
       givers.emplace(giver.held, from);
     } else {
-      least = giver.held;
+      waiting_most = std::max(waiting_most, giver.held);
     }
   }
 }
@@ -274,27 +323,66 @@ bool Planner::is_at_rest(const Lying& lying) const {
          std::ranges::all_of(lying.replicas, [this](NodeId node) { return loads_.at(node).is_up(); });
 }
 
-// Whether it has room just now or not: to take the second best would cost another move later. Not in the process
-// of who leaves either: for a moment both vote, and they would be half of four.
-NodeId Planner::best_for(const Lying& lying, const std::vector<NodeId>& others) const {
-  const auto any_other = [&](auto is_so) {
-    return std::ranges::any_of(others, [&](NodeId other) { return is_so(loads_.at(other).member); });
+// Not in the process of who leaves either: for a moment both vote, and they would be half of four.
+bool Planner::may_take(const Member& taker, const Lying& lying, const std::vector<NodeId>& others) const {
+  const auto is_beside = [&](const Holder& holder) {
+    return holder.node != taker.node && loads_.at(holder.node).member.domain == taker.domain;
   };
+  const auto is_too_near = [&](NodeId node) {
+    const Member& other = loads_.at(node).member;
+    return other.domain == taker.domain || shares_zone(other.zone, taker.zone);
+  };
+  return std::ranges::none_of(lying.holders, is_beside) && std::ranges::none_of(others, is_too_near);
+}
+
+bool Planner::shares_zone(std::uint32_t one, std::uint32_t other) const {
+  return keeps_zones_apart_ && one == other && !CHASQUI_CANARY("moves_ignore_zones");
+}
+
+NodeId Planner::emptiest_for(const Lying& lying, const std::vector<NodeId>& others) const {
   const Rank* best = nullptr;
   for (const auto& of_zone : takers_) {
-    const bool is_taken = any_other([&](const Member& other) { return other.zone == of_zone.first; });
-    if (keeps_zones_apart_ && is_taken && !CHASQUI_CANARY("moves_ignore_zones")) continue;
+    const auto is_in_zone = [&](NodeId other) { return shares_zone(loads_.at(other).member.zone, of_zone.first); };
+    if (std::ranges::any_of(others, is_in_zone)) continue;
     const auto first = std::ranges::find_if(of_zone.second, [&](const Rank& rank) {
-      const Member& taker = loads_.at(std::get<NodeId>(rank)).member;
-      const auto is_beside = [&](const Holder& holder) {
-        return holder.node != taker.node && loads_.at(holder.node).member.domain == taker.domain;
-      };
-      return std::ranges::none_of(lying.holders, is_beside) &&
-             !any_other([&](const Member& other) { return other.domain == taker.domain; });
+      return may_take(loads_.at(std::get<NodeId>(rank)).member, lying, others);
     });
     if (first != of_zone.second.end() && (best == nullptr || *first < *best)) best = &*first;
   }
   return best == nullptr ? NodeId() : std::get<NodeId>(*best);
+}
+
+// Any node below its share is as good for the balance as the emptiest, so the fatal pairs decide among them. It may
+// have no room just now: to take a fuller one would cost another move later.
+NodeId Planner::best_for(const Lying& lying, const std::vector<NodeId>& others, Requirements required) const {
+  NodeId best = emptiest_for(lying, others);
+  if (!best || loads_.at(best).held >= required.held_below) return {};
+  const std::size_t least = loads_.at(best).held;
+  const std::vector<FatalPairs::Process> beside = processes_of(others);
+  const auto rank_of = [&](NodeId node) {
+    const Load& load = loads_.at(node);
+    return std::tuple(required.is_urgent && !has_room({}, node), pairs_.cost(load.member.domain, beside), load.held,
+                      load.coming, node);
+  };
+  for (const FatalPairs::Process other : beside) {
+    for (const FatalPairs::Process partner : pairs_.partners_of(other)) {
+      for (auto [at, end] = nodes_by_process_.equal_range(partner); at != end; ++at) {
+        const Load& load = loads_.at(at->second);
+        const bool keeps_balance = (load.held == least || load.held < load.share) && load.held < required.held_below;
+        if (keeps_balance && load.takes() && may_take(load.member, lying, others) &&
+            rank_of(at->second) < rank_of(best))
+          best = at->second;
+      }
+    }
+  }
+  return best;
+}
+
+std::vector<FatalPairs::Process> Planner::processes_of(const std::vector<NodeId>& nodes) const {
+  std::vector<FatalPairs::Process> processes;
+  processes.reserve(nodes.size());
+  for (const NodeId node : nodes) processes.push_back(loads_.at(node).member.domain);
+  return processes;
 }
 
 // Who is not up has no work with a shard that leaves it.
@@ -313,6 +401,8 @@ void Planner::move(ShardId shard, std::vector<NodeId> replicas) {
     const bool is_new = holder == lying.holders.end() || holder->comes;
     if (std::ranges::count(lying.replicas, node) == 0) count(node, true, is_new);
   }
+  pairs_.count(processes_of(lying.replicas), -1);
+  pairs_.count(processes_of(replicas), 1);
   --loads_.at(lying.replicas.front()).homes;
   choose_home(replicas);
   lying.is_planned = true;

@@ -1,10 +1,11 @@
 // Which shards move next, and whither: a pure function of where they lie and of how the nodes are.
 //
 // In this order: a shard with one replica gets three once there are three processes; replicas leave nodes that drain or
-// are gone; those that share a zone part; the node with most replicas gives one to that with fewest; and when nothing
-// else moves, the same for who leads. Shards count alike, since people and conversations are spread by a hash. That of
-// the map bears no load, and has rules of its own (map_shard.h). Each region is planned by itself, and no replica
-// leaves its region.
+// are gone; those that share a zone part; the node with most replicas gives one to a node below its share; and when
+// nothing else moves, the same for who leads. Among the moves that are equally good for the balance, it chooses the one
+// that leaves the fewest fatal pairs (fatal_pairs.h), but it never moves a replica only for that. Shards count alike,
+// since people and conversations are spread by a hash. That of the map bears no load, and has rules of its own
+// (map_shard.h). Each region is planned by itself, and no replica leaves its region.
 //
 // Laws (moves_test.cc): (1) a replica goes only to a node that is fit, and only from a shard whose majority is up, so
 // no move leaves a shard with fewer live replicas. (2) Replicas stay in different processes, and in different zones

@@ -7,6 +7,7 @@
 #include <ranges>
 #include <set>
 
+#include "core/meta/fatal_pairs.h"
 #include "core/meta/test_map.h"
 
 namespace chasqui::meta::moves_test {
@@ -78,6 +79,44 @@ RC_GTEST_PROP(MovesLaw, those_that_join_get_their_share_and_hardly_more_is_copie
   const auto [least, most] = std::ranges::minmax_element(held, {}, [](const auto& one) { return one.second; });
   RC_ASSERT(most->second - least->second <= 1);
   RC_ASSERT(made >= needed && made <= needed + needed / 10 + 1);
+}
+
+// Each node joins while the moves for the earlier ones are at any stage.
+RC_GTEST_PROP(MovesLaw, nine_nodes_in_three_zones_that_grew_from_three_have_few_fatal_pairs, ()) {
+  TestMap t(3, *rc::gen::element(36U, 48U, 64U), 3);
+  for (int joined = 0; joined < 6; ++joined) {
+    RC_ASSERT(t.join().ok());
+    for (int rounds = *rc::gen::inRange(0, 3); rounds > 0; --rounds) {
+      for (const Move& move : t.begin_moves().next) {
+        if (*rc::gen::arbitrary<bool>()) t.settle(move.shard);
+      }
+    }
+  }
+  RC_ASSERT(t.run() >= 0);
+  RC_ASSERT(count_fatal_pairs(t.placement()) <= 15U);
+}
+
+TEST(Moves, a_replaced_node_adds_no_fatal_pair) {
+  TestMap t(3, 36, 3);
+  for (int joined = 0; joined < 6; ++joined) ASSERT_TRUE(t.join().ok());
+  ASSERT_EQ(t.run(), 72);
+  ASSERT_EQ(count_fatal_pairs(t.placement()), 9U);
+  ASSERT_TRUE(t.join().ok());
+  ASSERT_TRUE(t.drain(4).ok());
+  EXPECT_EQ(t.run(), 12);
+  EXPECT_EQ(count_fatal_pairs(t.placement()), 9U);
+}
+
+TEST(Moves, an_even_cluster_with_many_fatal_pairs_is_left_alone) {
+  TestMap t(9, 27, 3);
+  for (std::uint32_t shard = 0; shard < 27; ++shard) {
+    state::ShardPlace& place = *t.map.add_places();
+    place.set_shard(shard);
+    for (const std::uint64_t node : {1 + shard % 3 * 3, 2 + shard / 3 % 3 * 3, 3 + shard / 9 * 3})
+      place.add_replicas()->set_node(node);
+  }
+  EXPECT_EQ(t.run(), 0);
+  EXPECT_EQ(count_fatal_pairs(t.placement()), 27U);
 }
 
 TEST(Moves, one_node_keeps_all_until_there_are_three_which_then_lead_alike) {
