@@ -10,8 +10,8 @@ import shutil
 import threading
 import time
 
-from object_store import minio
 from pyharness.backup_site import backup_site, objects, reasons, timestamp
+from pyharness.object_store import minio
 from pyharness.processes import running
 from pyharness.proxy import Proxy
 from pyharness.scenarios import main, manual_scenario, scenario

@@ -6,8 +6,8 @@ import pathlib
 import signal
 import time
 
-from object_store import minio
 from pyharness.backup_site import backup_site
+from pyharness.object_store import minio
 from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for
 

@@ -9,10 +9,10 @@ import shutil
 import signal
 import tempfile
 
-from object_store import minio
 from pyharness.addresses import free_host
 from pyharness.backup_site import BackupSite, backup_site, objects
 from pyharness.deployment import PASSWORD
+from pyharness.object_store import minio
 from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for
 

@@ -11,8 +11,8 @@ import socket
 import ssl
 from collections.abc import Iterator
 
-from object_store import minio
 from pyharness.backup_site import BackupSite
+from pyharness.object_store import minio
 from pyharness.processes import run
 from pyharness.proxy import Proxy
 from pyharness.scenarios import main, manual_scenario, scenario

@@ -7,9 +7,9 @@ import shutil
 import signal
 import subprocess
 
-from object_store import minio
 from pyharness.backup_site import backup_site, timestamp
 from pyharness.manual import Page
+from pyharness.object_store import minio
 from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for
 

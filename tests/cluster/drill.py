@@ -17,11 +17,11 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from monitoring import PANELS, Labels, Prometheus, prometheus
-from object_store import minio
 from pyharness import processes
 from pyharness.deployment import PASSWORD, Deployment
 from pyharness.faulty_disk import FaultyDisk
 from pyharness.http_client import fetch
+from pyharness.object_store import minio
 from pyharness.proxy import Proxy
 from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for

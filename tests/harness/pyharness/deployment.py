@@ -45,6 +45,7 @@ class Deployment:
         self.founders, self.shards, self.nodes_per_process, self.limits = founders, shards, nodes_per_process, limits
         self.host = free_host()
         self.cluster_id = "test"
+        self.disk_bytes_max = 900_000_000  # A disk of this size gets table files of 1 MiB. 0 is the server's default.
         self.environment: dict[str, str] = {}  # additional variables for the servers
         self.wrapper: list[str] = []  # see Server
         self.extra_config = ""  # continues the last table, and may contain {node} for the node's number
@@ -90,11 +91,10 @@ class Deployment:
         return f'{{node = {peer}, address = "{address}", region = "{self.regions[peer]}"}}'
 
     def config(self, node: int) -> str:
-        # A disk of this size gets table files of 1 MiB.
-        lines = ["[storage]", "disk_bytes_max = 900000000", "ballast_bytes_max = 0", "[limits]", 'profile = "bench"']
+        lines = ["[storage]", f"disk_bytes_max = {self.disk_bytes_max}", "ballast_bytes_max = 0", "[limits]", 'profile = "bench"']
         lines += [f"{name} = {value}" for name, value in self.limits.items()]
         lines += ["[node]", f"shards = {self.shards}"]
-        if self.founders > 1:
+        if self.founders > 1 and node in self.nodes:
             peers = [self._peer_entry(node, peer) for peer in self.nodes]
             lines += [f"id = {node}", "[cluster]", f'id = "{self.cluster_id}"', f"nodes_per_process = {self.nodes_per_process}"]
             lines += [f"peers = [{', '.join(peers)}]"]

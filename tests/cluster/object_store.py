@@ -1,1 +1,0 @@
-../backup/object_store.py
