@@ -76,6 +76,10 @@ struct InputLine {
     for (const RangeResult& result : in.results) rows += result.rows.size();
     return absl::StrCat("read_done id=", in.read.value(), " rows=", rows);
   }
+  std::string operator()(const LogReadDone& in) const {
+    return absl::StrCat("log_read_done shard=", in.request.shard.value(), " entries=", in.request.first.value(), "+",
+                        in.entries.size());
+  }
   std::string operator()(const StoreFlushed& in) const { return absl::StrCat("flushed shards=", in.shards.size()); }
   std::string operator()(const Pressure& in) const {
     return absl::StrCat("pressure disk=", static_cast<int>(in.disk), " behind=", in.store_behind ? 1 : 0);
@@ -185,6 +189,10 @@ struct OutputLine {
     return absl::StrCat("map_answer call=", out.call.value(), " ", text(name(static_cast<client::Code>(out.code))));
   }
   std::string operator()(const FlushStore& /*out*/) const { return "flush_store"; }
+  std::string operator()(const LogRead& out) const {
+    return absl::StrCat("log_read shard=", out.shard.value(), " entries=", out.first.value(), "..", out.last.value());
+  }
+  std::string operator()(const CompactLog& /*out*/) const { return "compact_log"; }
   std::string operator()(const CheckDisk&) const { return "check_disk"; }
   std::string operator()(const ApiAnswer& out) const {
     return absl::StrCat("api call=", out.call.value(), " code=", out.code);

@@ -178,6 +178,19 @@ struct ReadDone {
   ReadId read;
   std::vector<RangeResult> results;  // one for each range asked
 };
+// An output: reads committed entries of the log on disk, for a follower that lacks them. The entry that reaches
+// `bytes_max` is the last. The response is LogReadDone.
+struct LogRead {
+  ShardId shard;
+  ReplicaId follower;
+  RaftIndex first;
+  RaftIndex last;
+  std::uint64_t bytes_max = 0;
+};
+struct LogReadDone {
+  LogRead request;
+  std::vector<LogEntry> entries;  // from `request.first` on; empty if that entry is gone or unreadable
+};
 struct StoreFlushed {  // the store's state up to these applied indices survives a crash
   struct Shard {
     ShardId shard;
@@ -197,7 +210,8 @@ struct Drain {  // the process is about to stop: send the sessions away, take no
 struct StreamRowsRead {
   StreamId stream;
   RangeResult result;
-  bool is_unreadable = false;  // the store reported corruption; `result` is empty
+  bool is_unreadable = false;         // the store reported corruption; `result` is empty
+  std::uint64_t remaining_bytes = 0;  // if requested: an estimate of the disk space of the rest of the range
 };
 struct StreamRowsWritten {
   StreamId stream;
@@ -289,12 +303,13 @@ struct InspectCall {
   std::string query;  // a peer.ApiQuery with `get` or `leader_state`
 };
 
-using Input = std::variant<Tick, SessionOpened, SessionFrame, SessionWritable, SessionClosed, HttpCall, PasswordHashed,
-                           CallAbandoned, PeerFrame, PeerReachable, PeerUnreachable, LogAppended, ReadDone,
-                           StoreFlushed, Pressure, Drain, StreamRowsRead, StreamRowsWritten, StreamIngested,
-                           OlderRefused, FileCall, BlobHere, BlobsHere, ReplaceStoresCall, ClusterMapKept,
-                           ChangeMapCall, RaiseLevelCall, VerifyCall, ConfirmClockCall, RepairRequested, DiskChecked,
-                           TrimLogs, ApiCall, ExternalDone, ConfirmLeadership, ArchiveProgress, InspectCall>;
+using Input =
+    std::variant<Tick, SessionOpened, SessionFrame, SessionWritable, SessionClosed, HttpCall, PasswordHashed,
+                 CallAbandoned, PeerFrame, PeerReachable, PeerUnreachable, LogAppended, ReadDone, StoreFlushed,
+                 Pressure, Drain, StreamRowsRead, StreamRowsWritten, StreamIngested, OlderRefused, FileCall, BlobHere,
+                 BlobsHere, ReplaceStoresCall, ClusterMapKept, ChangeMapCall, RaiseLevelCall, VerifyCall,
+                 ConfirmClockCall, RepairRequested, DiskChecked, TrimLogs, ApiCall, ExternalDone, ConfirmLeadership,
+                 ArchiveProgress, InspectCall, LogReadDone>;
 
 // Returns the input's `more_follow` field, or null if it has none.
 [[nodiscard]] inline bool* more_follow_of(Input& input) {
@@ -395,10 +410,12 @@ struct StreamOpen {
 struct StreamRead {  // one at a time
   StreamId stream;
   RangeRead range;
+  bool estimates_rest = false;
 };
 // And on its way in: rows are staged, in the order of their keys, one output at a time. Nothing of it is seen in the
 // store, and a crash forgets it, until StreamIngest puts it in the place of all rows of the range, those of `local`
-// added: at once, durable, and whole or not at all.
+// added: at once, durable, and whole or not at all. From StreamIngest until its response, the range must not be read,
+// and no stream may be open on it.
 struct StreamWrite {
   StreamId stream;
   std::vector<Row> rows;
@@ -433,8 +450,10 @@ struct MapAnswer {  // to ReplaceStoresCall, ChangeMapCall and RaiseLevelCall
 struct FlushStore {};  // all that was written to it so far, soon: answered with StoreFlushed
 struct CheckDisk {};   // verify the checksums of all of the node's files; one at a time, answered with DiskChecked
 struct LogsTrimmed {
-  bool is_complete = true;  // false: some replica was not ready in time, so try again later
+  bool is_complete = true;    // false: some replica was not ready in time, so try again later
+  bool has_retained = false;  // Some entries remain for a replica that lacks them. CompactLog follows their release.
 };
+struct CompactLog {};  // Retained entries have been dropped: remove them from the log's files. It has no response.
 // The continuous backup should start its next round within about a second: the shard is now led here, or another
 // replica waits for a snapshot that the archive has not reached.
 struct ArchiveWanted {
@@ -460,10 +479,11 @@ struct InspectAnswer {
   std::optional<std::string> rows;  // a peer.ApiRows; absent if the leader has refused or has not responded
 };
 
-using Output = std::variant<SessionSend, SessionClose, SessionRead, PasswordWork, HttpAnswer, PeerSend, LogAppend, Read,
-                            Note, StreamOpen, StreamRead, StreamWrite, StreamIngest, StreamClose, RefuseOlder,
-                            FileAnswer, BlobWanted, CompareBlobs, BlobFrame, KeepClusterMap, MapAnswer, FlushStore,
-                            CheckDisk, LogsTrimmed, ApiAnswer, ExternalWork, ArchiveWanted, InspectAnswer>;
+using Output =
+    std::variant<SessionSend, SessionClose, SessionRead, PasswordWork, HttpAnswer, PeerSend, LogAppend, Read, Note,
+                 StreamOpen, StreamRead, StreamWrite, StreamIngest, StreamClose, RefuseOlder, FileAnswer, BlobWanted,
+                 CompareBlobs, BlobFrame, KeepClusterMap, MapAnswer, FlushStore, CheckDisk, LogsTrimmed, ApiAnswer,
+                 ExternalWork, ArchiveWanted, InspectAnswer, LogRead, CompactLog>;
 using Outputs = std::vector<Output>;
 
 }  // namespace chasqui

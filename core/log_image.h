@@ -42,6 +42,20 @@ struct Ingested {
   RaftIndex applied;
 };
 
+// Applied entries that the log on disk keeps only for other replicas (core/replica/log_retention.h).
+struct RetainedLog {
+  struct Segment {
+    RaftIndex last;
+    RaftTerm term;  // of that entry
+    std::uint64_t bytes = 0;
+    std::int64_t since_ms = 0;  // the wall time at which it would have been dropped
+  };
+  RaftIndex base;      // The first segment begins after this entry, which may be gone.
+  RaftTerm base_term;  // 0: unknown
+  std::vector<Segment> segments;
+  [[nodiscard]] RaftIndex last() const { return segments.empty() ? base : segments.back().last; }
+};
+
 // One shard's part of the log, as read at start. The log holds at least all that was acknowledged; what was never
 // acknowledged may be absent or there.
 struct ReplicaImage {
@@ -49,10 +63,12 @@ struct ReplicaImage {
   HardState hard_state;
   Snapshot snapshot;
   RaftIndex first_index{1};       // of entries.front(), or of the next entry if there are none
-  std::vector<LogEntry> entries;  // without a gap
+  std::vector<LogEntry> entries;  // without a gap; those up to retained.last() may be left out
+  RetainedLog retained = {};      // as last written
 };
 
-// Changes to one shard's log, atomic, applied in this order: reset, hard_state, snapshot, entries, drop_below.
+// Changes to one shard's log, atomic, applied in this order: reset, hard_state, snapshot, entries, retained,
+// drop_below.
 struct LogAppend {
   AppendId id;  // counts up by one over all shards of the node
   ShardId shard;
@@ -63,6 +79,7 @@ struct LogAppend {
   RaftIndex first_index;          // of `entries`; everything at or above it that was there before is dropped
   std::vector<LogEntry> entries;  // empty: nothing is dropped
   RaftIndex drop_below;           // entries with a lower index are not needed any more; 0: says nothing
+  std::shared_ptr<const RetainedLog> retained = {};
 };
 
 }  // namespace chasqui

@@ -50,10 +50,11 @@ struct NodeConfig {
   std::string rebuilt_store;  // the ID of this node's store if it replaces a quarantined one; otherwise empty
   bool is_new_store = false;  // created by this start, so the feature level rises as soon as all nodes are connected
   AccountPolicy accounts = {};
-  std::vector<std::string> region_names = {};      // by the region of `members`; empty: they have no names
-  bool is_archived = false;                        // its process runs a continuous backup, and steps ArchiveProgress
-  DataState data = DataState::Trusted;             // until the first ArchiveProgress
-  std::shared_ptr<meta::MapCache> maps = nullptr;  // to share cluster maps with other nodes; it changes no output
+  std::vector<std::string> region_names = {};  // by the region of `members`; empty: they have no names
+  bool is_archived = false;                    // its process runs a continuous backup, and steps ArchiveProgress
+  DataState data = DataState::Trusted;         // until the first ArchiveProgress
+  std::uint64_t disk_bytes = std::uint64_t{64} << 30;  // this core node's share of the disk
+  std::shared_ptr<meta::MapCache> maps = nullptr;      // to share cluster maps with other nodes; it changes no output
 };
 
 struct AppliedEntry {

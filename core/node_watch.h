@@ -50,11 +50,21 @@ struct VerificationStatus {
   std::vector<Problem> problems;
 };
 
+// A copy of a shard that this node is receiving.
+struct ShardCopy {
+  ShardId shard;
+  NodeId source = {};       // 0: nothing has arrived yet
+  std::uint64_t bytes = 0;  // of the rows that the current attempt has received
+  std::optional<std::uint32_t> percent = {};
+  std::optional<std::uint64_t> remaining_s = {};
+  std::uint64_t restarts = 0;
+};
+
 struct NodeWatch {
   const Latencies& accepted;   // from a Send of a session here to its Accepted
   const Latencies& delivered;  // from an event's log time to its push to a session here; one in 16 is measured
   std::uint64_t shards_without_leader = 0;
-  std::uint64_t replicas_behind = 0;    // of this node: that hear no leader, or take another's state in
+  std::uint64_t replicas_behind = 0;    // of this node: that hear no leader, or are catching up
   std::uint64_t scrubbed_bytes = 0;     // since the start
   std::uint64_t shards_unverified = 0;  // led here, and not verified on all voters within twice scrub_interval_ms
   std::uint64_t shards_with_gaps = 0;   // according to the scrubs since the start
@@ -62,6 +72,8 @@ struct NodeWatch {
   bool is_rebuilding = false;
   ErasurePermit permit = {};
   ClockRecord clock = {};
+  std::uint64_t retained_log_bytes = 0;  // on disk, for replicas that are absent or behind
+  std::vector<ShardCopy> copies = {};
 };
 
 struct ShardStanding {

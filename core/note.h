@@ -34,7 +34,7 @@ enum class NoteKind : std::uint8_t {
   AppendsWaiting,    // a: bytes uncommitted
   Draining,          // a: sessions
   SnapshotServed,    // shard; a: node, b: parts
-  SnapshotLost,      // shard; a: node, b: parts: it stood still, or the log grew past what may be kept back for it
+  SnapshotLost,      // shard; a: node, b: parts: it stood still, or the replica here can no longer be read
   SnapshotWanted,    // shard; a: node, b: index
   SnapshotTaken,     // shard; a: index, b: parts
   SnapshotGivenUp,   // shard; a: node: no part came in time; it is offered again
@@ -60,7 +60,7 @@ enum class NoteKind : std::uint8_t {
   NodeDegraded,      // a: the NodeResource, b: its delay in ms
   NodeRecovered,     // the node begins to take its shards back
   LimitReached,      // a: the LimitId of the limit that rejected a request, b: the requesting user, or 0
-
+  LogOverBudget,     // shard; a: bytes of retained log that were given up, b: the node's budget
 };
 
 struct Note {

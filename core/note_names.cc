@@ -43,6 +43,7 @@ std::string_view name(NoteKind kind) {
     case NoteKind::ClockUnconfirmed: return "clock_unconfirmed";
     case NoteKind::ClockConfirmed: return "clock_confirmed";
     case NoteKind::LimitReached: return "limit_reached";
+    case NoteKind::LogOverBudget: return "log_over_budget";
 
     case NoteKind::LoginRefused: return "login_refused";
     case NoteKind::PeerFrameDropped: return "peer_frame_dropped";

@@ -378,6 +378,10 @@ struct ReplicaInstalls {  // it takes its state from another replica from now on
   bool on = false;
   std::uint64_t parts = 0;  // of the state, once it is there
 };
+// From now on, something other than an absence's length may end the retention of a log (I74).
+struct RetentionLimited {
+  bool affects_copies = false;  // and not only absent replicas
+};
 struct ReplicaStopped {  // it found that its state is not that of the others, and serves no more
   std::uint32_t node = 0;
   ShardId shard;
@@ -806,15 +810,16 @@ using FactKinds = FlatVariant<
     HistoryAsked, HistoryLeft, ListSeen, EntryCommitted, AuditAsked, AuditAnswered, NodeMeasured, SessionQueued,
     ConnectTried, TrafficCounted, IdleFrame, NodeStarted, NodeRefused, PathChanged, PathSlowed, EntryLogged,
     EntryApplied, LeaderSpoke, VoteLeft, ResultLeft, LeadChanged, PeersLinked, RejectionLeft, EventTold, ShardSilenced,
-    StateRotted, ReplicaStopped, ReplicaInstalls, DiskSearched, RowsFound, IndexFound, InvitationListed, HiddenListed,
-    CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed, PresenceListed,
-    NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound, SessionsRegistered, AskRepeated,
-    ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown, TellsLost, ShardPlaced, CellListed,
-    NodeSlowed, DegradationNamed, ReadinessProbed, GroupChanged, ReplicaErased, ReplicaMade, DecisionCompared,
-    BackupRestored, LoneClockJumped, AccountCallMade, AccountCallAnswered, AccountRowFound, InvalidPayloadSent,
-    BlobRowMissing, ApiSent, ApiRequested, ApiResponded, WebhookCalled, ShardRowsFound, PushServiceCalled, ChatObserved,
-    HeartbeatLeft, ApiQueryLeft, RecoveryChecked, RunContinued, SessionObserved, GrantsRetried, CallObserved,
-    OutboxObserved, SettingRequested, SettingsHeld, ScenarioEnded, ServerFaultBegan, ClockFrozen>;
+    StateRotted, ReplicaStopped, ReplicaInstalls, RetentionLimited, DiskSearched, RowsFound, IndexFound,
+    InvitationListed, HiddenListed, CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed,
+    GateListed, PresenceListed, NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound,
+    SessionsRegistered, AskRepeated, ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown, TellsLost,
+    ShardPlaced, CellListed, NodeSlowed, DegradationNamed, ReadinessProbed, GroupChanged, ReplicaErased, ReplicaMade,
+    DecisionCompared, BackupRestored, LoneClockJumped, AccountCallMade, AccountCallAnswered, AccountRowFound,
+    InvalidPayloadSent, BlobRowMissing, ApiSent, ApiRequested, ApiResponded, WebhookCalled, ShardRowsFound,
+    PushServiceCalled, ChatObserved, HeartbeatLeft, ApiQueryLeft, RecoveryChecked, RunContinued, SessionObserved,
+    GrantsRetried, CallObserved, OutboxObserved, SettingRequested, SettingsHeld, ScenarioEnded, ServerFaultBegan,
+    ClockFrozen>;
 
 // Copying, moving and destroying a fact need code for every kind, so only history.cc compiles them.
 struct Fact : FactKinds {
@@ -839,7 +844,7 @@ constexpr bool is_tap =
     std::is_same_v<Known, CallObserved> || std::is_same_v<Known, OutboxObserved> ||
     std::is_same_v<Known, ReadinessProbed> || std::is_same_v<Known, GroupChanged> ||
     std::is_same_v<Known, BackupRestored> || std::is_same_v<Known, RecoveryChecked> ||
-    std::is_same_v<Known, RunContinued>;
+    std::is_same_v<Known, RunContinued> || std::is_same_v<Known, RetentionLimited>;
 [[nodiscard]] bool is_tapped(const Fact& fact);
 
 }  // namespace chasqui::sim

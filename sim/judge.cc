@@ -74,6 +74,7 @@
 #include "sim/invariants/i71_success.h"
 #include "sim/invariants/i72_slow_nodes.h"
 #include "sim/invariants/i73_unsent.h"
+#include "sim/invariants/i74_catch_up.h"
 
 namespace chasqui::sim {
 
@@ -186,6 +187,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<RequestsSucceed>());
   invariants_.push_back(std::make_unique<SlowNodes>(shape));
   invariants_.push_back(std::make_unique<UnsentMessages>());
+  invariants_.push_back(std::make_unique<CatchUp>(limits, shape));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

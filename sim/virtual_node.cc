@@ -87,6 +87,7 @@ void VirtualNode::kill() {
   frozen.clear();
   staged.clear();
   stream_jobs.clear();
+  replaced_under.clear();
   blob_pulls.clear();
   run_pending = false;
   wake_at = no_time;

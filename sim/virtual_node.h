@@ -129,7 +129,8 @@ struct VirtualNode {
   // way, by token.
   std::map<StreamId, SimStore::Rows> frozen;
   std::map<StreamId, std::vector<Row>> staged;
-  std::map<std::uint64_t, std::variant<StreamRead, StreamWrite, StreamIngest>> stream_jobs;
+  std::map<std::uint64_t, std::variant<StreamRead, StreamWrite, StreamIngest, LogRead>> stream_jobs;
+  std::multimap<StreamId, std::string> replaced_under;  // the ends of the ranges that a stream may no longer read
   Time streams_free_at = 0;
 
   std::set<std::string> blobs;                     // files that its disk holds, by hash; they outlive the process

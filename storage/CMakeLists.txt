@@ -9,7 +9,7 @@ chasqui_library(storage DEPS core_base proto absl::status absl::statusor absl::s
   TEST_DEPS storage_writer TEST_LABELS ${labels})
 
 # A process that crash_test.cc kills.
-add_library(storage_writer STATIC crash_writer/writer.cc crash_writer/fill_disk.cc)
+add_library(storage_writer STATIC crash_writer/writer.cc crash_writer/fill_disk.cc crash_writer/installer.cc)
 target_link_libraries(storage_writer PUBLIC storage PRIVATE chasqui_warnings)
 chasqui_program(storage_crash_writer SOURCES crash_writer/main.cc DEPS storage_writer)
 set_target_properties(storage_writer storage_crash_writer PROPERTIES EXCLUDE_FROM_ALL ON)

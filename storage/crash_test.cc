@@ -9,6 +9,7 @@
 #include <random>
 #include <sstream>
 
+#include "storage/crash_writer/installer.h"
 #include "storage/crash_writer/writer.h"
 #include "storage/testing.h"
 
@@ -107,6 +108,41 @@ TEST(Crash, before_the_log_is_replayed_the_state_is_consistent_for_each_shard) {
       EXPECT_LE(image.first_index.value(), flushed.value() + 1);
       EXPECT_GE(image.first_index.value() + image.entries.size(), flushed.value() + 1);
     }
+  }
+}
+
+TEST(Crash, amid_an_installation_the_shard_is_entirely_old_or_entirely_new) {
+  const TempDir directory;
+  std::mt19937_64 random(95);
+  int interrupted = 0;
+  for (std::uint64_t life = 1; interrupted < 6; ++life) {
+    ASSERT_LT(life, 100U) << "hardly any kill hit an installation, so the test shows nothing";
+    const Child child({"install", directory.path(), std::to_string(life * 1'000)});
+    std::string said = child.read_some();
+    while (!std::filesystem::exists(directory / "staging/INTENT")) ::usleep(200);
+    ::usleep(static_cast<useconds_t>(random() % (life % 2 == 0 ? 20'000 : 200'000)));
+    child.kill();
+    said += child.read_to_end();
+    ASSERT_EQ(child.wait(), -SIGKILL);
+    std::uint64_t durable = 0;
+    for (std::istringstream lines(said); lines >> durable;) {
+    }
+    const bool has_intent = std::filesystem::exists(directory / "staging/INTENT");
+    interrupted += has_intent ? 1 : 0;
+    const auto is_refused_by_0_3_0 = [&] {
+      return testing::slurp(directory / "FORMAT").starts_with("chasqui store\nversion 18\n");
+    };
+    EXPECT_TRUE(is_refused_by_0_3_0() || !has_intent);
+
+    const auto node = NodeStore::open(writer_options(directory.path()));
+    ASSERT_TRUE(node.ok()) << node.status();
+    const absl::StatusOr<std::uint64_t> generation = generation_of((*node)->store(), ShardId(1));
+    ASSERT_TRUE(generation.ok()) << generation.status();
+    EXPECT_TRUE(*generation == durable + 1 || (*generation == durable && !has_intent))
+        << *generation << " after " << durable;
+    for (const ShardId neighbour : {ShardId(0), ShardId(2)})
+      EXPECT_TRUE(generation_of((*node)->store(), neighbour).ok());
+    EXPECT_FALSE(is_refused_by_0_3_0());
   }
 }
 

@@ -11,6 +11,7 @@
 namespace chasqui::storage {
 
 absl::Status create_checkpoint(const RocksDb& rocks, const std::string& directory) {
+  const ReplacementGate::Pass whole_shards = rocks.gate().enter_between_replacements();
   rocksdb::Checkpoint* created = nullptr;
   rocksdb::Status status = rocksdb::Checkpoint::Create(&rocks.db(), &created);
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(created);
@@ -20,7 +21,7 @@ absl::Status create_checkpoint(const RocksDb& rocks, const std::string& director
 
 absl::StatusOr<LogSlice> read_log_slice(const RocksDb& rocks, ShardId shard, RaftIndex first, RaftIndex last,
                                         std::uint64_t bytes_max) {
-  const ReadSnapshot snapshot(rocks.db());
+  const ReadSnapshot snapshot(rocks.db(), {});
   rocksdb::ReadOptions options;
   options.snapshot = snapshot.get();
   options.fill_cache = false;

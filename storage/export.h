@@ -1,4 +1,5 @@
-// Reads a running store for backups. Any thread; errors are returned and do not end the process.
+// Reads a running store for backups and for lagging replicas. Any thread; errors are returned and do not end the
+// process.
 #pragma once
 
 #include <cstdint>

@@ -219,7 +219,7 @@ TEST(RestartFiles, a_repair_keeps_a_format_that_was_raised_after_opening) {
   SmallStore store;
   Format raised = store.node().format();
   raised.version = format_version;
-  ASSERT_TRUE(store.node().write_format(raised).ok());
+  ASSERT_TRUE(store.node().raise_format_version(raised.version).ok());
   EXPECT_TRUE(store.verify().ok()) << store.verify();
   fs::remove(store.path_of("FORMAT"));
   ASSERT_TRUE(repair_from_memory(store.node().rocks()).ok());

@@ -42,11 +42,13 @@ bool take_id(const std::string& line, const std::string& name, std::string& id) 
 
 std::string to_text(const Format& format) {
   CHASQUI_ASSERT(format.store.size() == id_bytes && format.cluster.size() == id_bytes, "ids are 16 bytes");
+  const bool is_raised = format.is_installing && format.version < levels::staged_intents;
   std::string text =
-      absl::StrCat("chasqui store\nversion ", format.version, "\nstore ", absl::BytesToHexString(format.store),
-                   "\ncluster ", absl::BytesToHexString(format.cluster), "\nshards ", format.shards.value,
-                   "\ncreated_ms ", format.created_ms, "\n");
+      absl::StrCat("chasqui store\nversion ", is_raised ? levels::staged_intents : format.version, "\nstore ",
+                   absl::BytesToHexString(format.store), "\ncluster ", absl::BytesToHexString(format.cluster),
+                   "\nshards ", format.shards.value, "\ncreated_ms ", format.created_ms, "\n");
   if (format.core_nodes > 1) absl::StrAppend(&text, "core_nodes ", format.core_nodes, "\n");
+  if (is_raised) absl::StrAppend(&text, "version_after_install ", format.version, "\n");
   absl::StrAppend(&text, "crc32c ", hex_32(crc32c(text)), "\n");
   return text;
 }
@@ -57,7 +59,7 @@ absl::StatusOr<Format> parse_format(const std::string& text, const std::string& 
                                             "): do not start on this store; restore it from a backup, or use another "
                                             "--data-dir"));
   };
-  const std::vector<std::string> lines = absl::StrSplit(text, '\n');
+  std::vector<std::string> lines = absl::StrSplit(text, '\n');
   std::string value;
   Format format;
   if (lines.size() < 2 || lines[0] != "chasqui store") return damaged("its first line is not \"chasqui store\"");
@@ -72,6 +74,13 @@ absl::StatusOr<Format> parse_format(const std::string& text, const std::string& 
   if (crc_at == std::string::npos ||
       text.substr(crc_at) != absl::StrCat("crc32c ", hex_32(crc32c(std::string_view(text).substr(0, crc_at))), "\n")) {
     return damaged("its checksum is wrong");
+  }
+  if (lines.size() > 8 && format.version == levels::staged_intents &&
+      take(lines[lines.size() - 3], "version_after_install", value)) {
+    if (!absl::SimpleAtoi(value, &format.version) || format.version >= levels::staged_intents)
+      return damaged("version_after_install is invalid");
+    format.is_installing = true;
+    lines.erase(lines.end() - 3);
   }
   const bool has_core_nodes = lines.size() == 9 && take(lines[6], "core_nodes", value) &&
                               absl::SimpleAtoi(value, &format.core_nodes) && format.core_nodes > 1;

@@ -7,6 +7,7 @@
 //   shards 64
 //   created_ms 1700000000000
 //   core_nodes 2           only if a standalone server has divided its shards among several stores
+//   version_after_install 17   only while a snapshot is installed in a store that older versions may open otherwise
 //   crc32c 89abcdef        of all lines before
 //
 // The version is read before anything else is judged: a newer layout may differ in every other line.
@@ -32,9 +33,10 @@ struct Format {
   ShardCount shards;
   std::int64_t created_ms = 0;
   std::uint64_t core_nodes = 1;
+  bool is_installing = false;  // The file then names a version that is at least levels::staged_intents.
   friend bool operator==(const Format& a, const Format& b) {
     return a.version == b.version && a.store == b.store && a.cluster == b.cluster && a.shards.value == b.shards.value &&
-           a.created_ms == b.created_ms && a.core_nodes == b.core_nodes;
+           a.created_ms == b.created_ms && a.core_nodes == b.core_nodes && a.is_installing == b.is_installing;
   }
 };
 

@@ -166,5 +166,16 @@ TEST(Format, a_part_of_a_store_is_not_taken_for_a_new_one) {
   }
 }
 
+TEST(Format, an_installation_raises_the_version_only_while_it_lasts) {
+  for (const std::uint64_t core_nodes : {1U, 4U}) {
+    Format format = example();
+    format.version = levels::calls;
+    format.core_nodes = core_nodes;
+    format.is_installing = true;
+    EXPECT_TRUE(to_text(format).starts_with("chasqui store\nversion 18\n"));
+    EXPECT_EQ(parse_format(to_text(format), "FORMAT").value_or(Format()), format);
+  }
+}
+
 }  // namespace
 }  // namespace chasqui::storage

@@ -31,6 +31,12 @@ LogEnd LogTail::end() const {
   return end;
 }
 
+void LogTail::forget_below(RaftIndex index) {
+  if (index <= first_known) return;
+  entries.erase(entries.begin(), entries.begin() + static_cast<std::ptrdiff_t>(index.value() - first_known.value()));
+  first_known = index;
+}
+
 struct Log::Batch {
   rocksdb::WriteBatch rows;
   rocksdb::ColumnFamilyHandle* family = nullptr;
@@ -98,8 +104,9 @@ void Log::append(const LogAppend& a, Batch& batch) {
   if (is_new) batch.bounds_moved.insert(a.shard);
   if (a.reset) {
     CHASQUI_ASSERT(a.snapshot && a.snapshot->index, "a log is reset only for a snapshot");
-    if (!tail.entries.empty()) truncate(a.shard, tail, tail.first, batch);
-    tail.first = a.snapshot->index.next();
+    if (!tail.entries.empty()) batch.remove_entries(a.shard, tail.first, tail.last().next());
+    tail.entries.clear();
+    tail.first = tail.first_known = a.snapshot->index.next();
     batch.bounds_moved.insert(a.shard);
   }
   if (a.hard_state) {
@@ -114,7 +121,7 @@ void Log::append(const LogAppend& a, Batch& batch) {
     batch.put(log_rows::snapshot_key(a.shard), log_rows::snapshot_value(a.shard, *a.snapshot));
   }
   if (!a.entries.empty()) {
-    CHASQUI_ASSERT(a.first_index >= tail.first && a.first_index <= tail.last().next(), "the log has no gap");
+    CHASQUI_ASSERT(a.first_index >= tail.first_known && a.first_index <= tail.last().next(), "the log has no gap");
     if (a.first_index <= tail.last()) truncate(a.shard, tail, a.first_index, batch);
     std::string value;
     RaftIndex index = a.first_index;
@@ -126,6 +133,11 @@ void Log::append(const LogAppend& a, Batch& batch) {
       tail.entries.push_back({entry.term, crc});
       index = index.next();
     }
+  }
+  if (a.retained) {
+    CHASQUI_ASSERT(a.retained->last() <= tail.snapshot_index, "only entries that a snapshot covers are just retained");
+    batch.put(log_rows::retained_key(a.shard), log_rows::retained_value(a.shard, *a.retained));
+    tail.forget_below(a.retained->last());
   }
   if (a.drop_below) {
     const bool only_drops = a.entries.empty() && !a.hard_state && !a.snapshot;  // a purge: nothing may stay behind
@@ -142,9 +154,9 @@ void Log::erase(ShardId shard, Batch& batch) {
 }
 
 void Log::truncate(ShardId shard, LogTail& tail, RaftIndex from, Batch& batch) {
-  CHASQUI_ASSERT(from >= tail.first && from <= tail.last(), "only what is there is cut");
+  CHASQUI_ASSERT(from >= tail.first_known && from <= tail.last(), "only what is there is cut");
   batch.remove_entries(shard, from, tail.last().next());
-  tail.entries.resize(from.value() - tail.first.value());
+  tail.entries.resize(from.value() - tail.first_known.value());
 }
 
 void Log::drop(ShardId shard, LogTail& tail, RaftIndex below, std::uint64_t entries_min, Batch& batch) {
@@ -163,8 +175,7 @@ void Log::drop(ShardId shard, LogTail& tail, RaftIndex below, std::uint64_t entr
   }
   if (below.value() < tail.first.value() + entries_min) return;
   batch.remove_entries(shard, tail.first, below);
-  tail.entries.erase(tail.entries.begin(),
-                     tail.entries.begin() + static_cast<std::ptrdiff_t>(below.value() - tail.first.value()));
+  tail.forget_below(below);
   tail.first = below;
   batch.bounds_moved.insert(shard);
 }

@@ -37,11 +37,13 @@ struct LogTail {
     std::uint32_t crc = 0;
   };
   RaftIndex first{1};         // that is kept, or that comes next if there is none
-  std::deque<Entry> entries;  // of the entries from `first` on
+  RaftIndex first_known{1};   // of `entries`. Older ones are only retained, and take no memory.
+  std::deque<Entry> entries;  // includes the last one, whose checksum the next one repeats
   HardState hard_state;
   RaftIndex snapshot_index;
   RaftTerm snapshot_term;
-  [[nodiscard]] RaftIndex last() const { return RaftIndex(first.value() + entries.size() - 1); }
+  [[nodiscard]] RaftIndex last() const { return RaftIndex(first_known.value() + entries.size() - 1); }
+  void forget_below(RaftIndex index);  // at most last() + 1
   [[nodiscard]] LogEnd end() const;
 };
 

@@ -7,6 +7,7 @@
 #include "storage/rocks_db.h"
 #include "storage/scan.h"
 
+#include <algorithm>
 #include <optional>
 #include <set>
 
@@ -34,7 +35,7 @@ absl::Status read_numbers(const RocksDb& rocks, ReplicaImage& image, LogTail& ta
   if (!bounds.ok()) return bounds.status();
   const auto first = log_rows::parse_bounds(image.shard, *bounds);
   if (!first.ok()) return first.status();
-  image.first_index = tail.first = *first;
+  image.first_index = tail.first = tail.first_known = *first;
 
   if (const auto value = row(rocks, log_rows::hard_state_key(image.shard)); value.ok()) {
     const auto hard_state = log_rows::parse_hard_state(image.shard, *value);
@@ -52,6 +53,18 @@ absl::Status read_numbers(const RocksDb& rocks, ReplicaImage& image, LogTail& ta
   } else if (!absl::IsNotFound(value.status())) {
     return value.status();
   }
+  return absl::OkStatus();
+}
+
+// The row is outdated if the log has been reset since, or if an older version has dropped entries.
+absl::Status skip_retained(const RocksDb& rocks, ReplicaImage& image, LogTail& tail) {
+  const auto value = row(rocks, log_rows::retained_key(image.shard));
+  if (!value.ok()) return absl::IsNotFound(value.status()) ? absl::OkStatus() : value.status();
+  auto retained = log_rows::parse_retained(image.shard, *value);
+  if (!retained.ok()) return retained.status();
+  if (retained->last() > tail.snapshot_index) return damaged(image.shard, "it retains entries after its snapshot");
+  image.first_index = tail.first_known = std::max(tail.first, retained->last());
+  image.retained = *std::move(retained);
   return absl::OkStatus();
 }
 
@@ -104,6 +117,8 @@ absl::Status read_entries(const RocksDb& rocks, ReplicaImage& image, LogTail& ta
   // Below first_index there may be rows that were dropped and not yet compacted away: they are stepped over.
   const absl::Status scanned =
       scan_log(rocks, log_rows::entry_key(image.shard, image.first_index), keys::shard_end(image.shard), add);
+  if (scanned.ok() && added.ok() && tail.entries.empty() && tail.first_known > tail.first)
+    return damaged(image.shard, absl::StrCat("entry ", tail.first_known.value(), " is missing"));
   return scanned.ok() ? added : scanned;
 }
 
@@ -129,16 +144,16 @@ absl::Status check_state(const RocksStore& store, ShardId shard, const LogTail* 
     return damaged(shard, absl::StrCat("it ends at ", tail->last().value(), ", but the state has applied entry ",
                                        applied.value()));
   }
-  if (tail->first > applied.next()) {
-    return damaged(shard, absl::StrCat("it begins at ", tail->first.value(),
+  if (tail->first_known > applied.next()) {
+    return damaged(shard, absl::StrCat("it begins at ", tail->first_known.value(),
                                        ", but the state has applied entries only up to ", applied.value()));
   }
   if (tail->snapshot_index > tail->last()) {
     return damaged(shard, absl::StrCat("it ends at ", tail->last().value(), ", before its snapshot at ",
                                        tail->snapshot_index.value()));
   }
-  if (applied >= tail->first &&
-      numbers->applied_term() != tail->entries[applied.value() - tail->first.value()].term.value()) {
+  if (applied >= tail->first_known &&
+      numbers->applied_term() != tail->entries[applied.value() - tail->first_known.value()].term.value()) {
     return damaged(
         shard, absl::StrCat("its entry ", applied.value(), " has a different term from the one the state has applied (",
                             numbers->applied_term(), ")"));
@@ -161,6 +176,7 @@ absl::StatusOr<LoadedLog> read_log(const RocksDb& rocks, const RocksStore& store
       image.shard = shard;
       LogTail& tail = loaded.tails[shard];
       if (auto status = read_numbers(rocks, image, tail); !status.ok()) return status;
+      if (auto status = skip_retained(rocks, image, tail); !status.ok()) return status;
       if (auto status = read_entries(rocks, image, tail); !status.ok()) return status;
       loaded.images.push_back(std::move(image));
     }

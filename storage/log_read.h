@@ -1,4 +1,5 @@
-// The log as it is found at start: everything is read, and everything is checked before anybody uses it (R2 to R4).
+// The log as it is found at start: everything that a replica needs is read and checked before it is used (R2 to R4).
+// Entries that are only retained for other replicas are skipped, and are checked when they are sent.
 //
 // Refused with DataLoss, never repaired: a row with a wrong checksum; a gap; an entry whose predecessor is not the one
 // it was written behind; a log that ends before the state that it made, begins after it, or holds another term there.

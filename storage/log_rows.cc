@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
+#include "proto/state.pb.h"
 #include "storage/fields.h"
 
 namespace chasqui::storage::log_rows {
@@ -52,6 +53,9 @@ std::string bounds_key(ShardId shard) {
 }
 std::string hard_state_key(ShardId shard) {
   return tagged(shard, 'h');
+}
+std::string retained_key(ShardId shard) {
+  return tagged(shard, 'r');
 }
 std::string snapshot_key(ShardId shard) {
   return tagged(shard, 's');
@@ -138,6 +142,34 @@ absl::StatusOr<HardState> parse_hard_state(ShardId shard, std::string_view value
   hard_state.vote = ReplicaId(reader.number<8>());
   if (!reader.done()) return damaged(shard, "vote");
   return hard_state;
+}
+
+std::string retained_value(ShardId shard, const RetainedLog& retained) {
+  state::RetainedLog row;
+  row.set_base(retained.base.value());
+  row.set_base_term(retained.base_term.value());
+  for (const RetainedLog::Segment& segment : retained.segments) {
+    state::RetainedLog::Segment& added = *row.add_segments();
+    added.set_last(segment.last.value());
+    added.set_term(segment.term.value());
+    added.set_bytes(segment.bytes);
+    added.set_since_ms(segment.since_ms);
+  }
+  return with_crc(retained_key(shard), row.SerializeAsString());
+}
+
+absl::StatusOr<RetainedLog> parse_retained(ShardId shard, std::string_view value) {
+  std::string_view fields;
+  state::RetainedLog row;
+  if (!check_crc(retained_key(shard), value, fields) || !row.ParseFromString(std::string(fields)))
+    return damaged(shard, "list of retained entries");
+  RetainedLog retained{RaftIndex(row.base()), RaftTerm(row.base_term()), {}};
+  for (const state::RetainedLog::Segment& segment : row.segments()) {
+    if (RaftIndex(segment.last()) <= retained.last()) return damaged(shard, "list of retained entries");
+    retained.segments.push_back(
+        {RaftIndex(segment.last()), RaftTerm(segment.term()), segment.bytes(), segment.since_ms()});
+  }
+  return retained;
 }
 
 std::string snapshot_value(ShardId shard, const Snapshot& snapshot) {

@@ -3,6 +3,7 @@
 //   b         bounds: the first index kept. Every shard in the log has it
 //   e index   entry
 //   h         hard state: term and vote
+//   r         the entries that are only retained for other replicas: a state.RetainedLog
 //   s         snapshot descriptor
 //
 // Values (numbers little-endian, so that a fixed header is read without thought):
@@ -24,6 +25,7 @@ namespace chasqui::storage::log_rows {
 [[nodiscard]] std::string bounds_key(ShardId shard);
 [[nodiscard]] std::string entry_key(ShardId shard, RaftIndex index);
 [[nodiscard]] std::string hard_state_key(ShardId shard);
+[[nodiscard]] std::string retained_key(ShardId shard);
 [[nodiscard]] std::string snapshot_key(ShardId shard);
 [[nodiscard]] std::string shard_prefix(ShardId shard);  // at or below all keys of the shard
 // The index, if `key` is that of an entry of this shard.
@@ -40,12 +42,14 @@ std::uint32_t put_entry(ShardId shard, RaftIndex index, const LogEntry& entry, s
                         std::string& value);
 [[nodiscard]] std::string bounds_value(ShardId shard, RaftIndex first);
 [[nodiscard]] std::string hard_state_value(ShardId shard, const HardState& hard_state);
+[[nodiscard]] std::string retained_value(ShardId shard, const RetainedLog& retained);
 [[nodiscard]] std::string snapshot_value(ShardId shard, const Snapshot& snapshot);
 
 // All: DataLoss if the row is not one that the functions above have made for this key.
 [[nodiscard]] absl::StatusOr<EntryRow> parse_entry(ShardId shard, RaftIndex index, std::string_view value);
 [[nodiscard]] absl::StatusOr<RaftIndex> parse_bounds(ShardId shard, std::string_view value);
 [[nodiscard]] absl::StatusOr<HardState> parse_hard_state(ShardId shard, std::string_view value);
+[[nodiscard]] absl::StatusOr<RetainedLog> parse_retained(ShardId shard, std::string_view value);
 [[nodiscard]] absl::StatusOr<Snapshot> parse_snapshot(ShardId shard, std::string_view value);
 
 }  // namespace chasqui::storage::log_rows

@@ -87,6 +87,17 @@ absl::Status compact_in_ranges(const RocksDb& rocks, rocksdb::ColumnFamilyHandle
   return absl::OkStatus();
 }
 
+absl::Status purge_family(const RocksDb& rocks, rocksdb::ColumnFamilyHandle* family, std::atomic<bool>& cancelled,
+                          const Throttle& throttle) {
+  absl::Status status = from_rocksdb("cannot flush the store", rocks.db().Flush(rocksdb::FlushOptions(), family));
+  // If only level 0 has files, the first pass may move them to level 1 without rewriting them.
+  const bool only_level_0 =
+      std::ranges::all_of(live_tables(rocks, family), [](const auto& table) { return table.level == 0; });
+  for (int pass = only_level_0 ? 2 : 1; pass > 0 && status.ok(); --pass)
+    status = compact_in_ranges(rocks, family, cancelled, throttle);
+  return status;
+}
+
 // Starts a new WAL, and flushes everything that the older ones hold, so that RocksDB deletes them.
 absl::Status retire_wals(const RocksDb& rocks) {
   // RocksDB keeps an empty WAL, even if its file is gone. The log has no row with an empty key.
@@ -130,16 +141,12 @@ absl::Status repair_from_memory(const RocksDb& rocks) {
 }
 
 absl::Status purge_deleted_values(const RocksDb& rocks, std::atomic<bool>& cancelled, const Throttle& throttle) {
-  for (rocksdb::ColumnFamilyHandle* family : {rocks.log(), rocks.state()}) {
-    absl::Status status = from_rocksdb("cannot flush the store", rocks.db().Flush(rocksdb::FlushOptions(), family));
-    // If only level 0 has files, the first pass may move them to level 1 without rewriting them.
-    const bool only_level_0 =
-        std::ranges::all_of(live_tables(rocks, family), [](const auto& table) { return table.level == 0; });
-    for (int pass = only_level_0 ? 2 : 1; pass > 0 && status.ok(); --pass)
-      status = compact_in_ranges(rocks, family, cancelled, throttle);
-    if (!status.ok()) return status;
-  }
-  return absl::OkStatus();
+  const absl::Status status = purge_family(rocks, rocks.log(), cancelled, throttle);
+  return status.ok() ? purge_family(rocks, rocks.state(), cancelled, throttle) : status;
+}
+
+absl::Status purge_dropped_entries(const RocksDb& rocks, std::atomic<bool>& cancelled) {
+  return purge_family(rocks, rocks.log(), cancelled, [](std::uint64_t /*bytes*/) { return true; });
 }
 
 }  // namespace chasqui::storage

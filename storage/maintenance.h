@@ -30,5 +30,7 @@ using Throttle = std::function<bool(std::uint64_t bytes)>;
 // before the call, unless an open snapshot still needs it. Setting `cancelled` interrupts the running compaction.
 [[nodiscard]] absl::Status purge_deleted_values(const RocksDb& rocks, std::atomic<bool>& cancelled,
                                                 const Throttle& throttle);
+// The same for the log alone, which frees the space of the entries that it has dropped.
+[[nodiscard]] absl::Status purge_dropped_entries(const RocksDb& rocks, std::atomic<bool>& cancelled);
 
 }  // namespace chasqui::storage

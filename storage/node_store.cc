@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include <unistd.h>
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -98,7 +99,7 @@ absl::StatusOr<std::unique_ptr<NodeStore>> NodeStore::open(Options options) {
   if (auto status = (*disk)->start(); !status.ok()) return status;
   auto format = open_format(options);
   if (!format.ok()) return format.status();
-  std::unique_ptr<NodeStore> node(new NodeStore(*std::move(lock), *std::move(format)));
+  std::unique_ptr<NodeStore> node(new NodeStore(*std::move(lock), *format));
   node->disk_ = *std::move(disk);
   node->directory_ = options.directory;
   if (auto status = node->open_rows(options); !status.ok()) {
@@ -146,7 +147,10 @@ absl::Status NodeStore::open_rows(const Options& options) {
   rocks_->ledger()->file(directory_ + "/FORMAT")->adopt(*format_text);
   store_ = std::make_unique<RocksStore>(*rocks_, format_.shards);
 
-  auto staging = Staging::open(*rocks_, absl::StrCat(options.directory, "/staging"));
+  const auto mark_installing = [this](bool is_installing) {
+    return update_format([is_installing](Format& format) { format.is_installing = is_installing; });
+  };
+  auto staging = Staging::open(*rocks_, absl::StrCat(options.directory, "/staging"), mark_installing);
   if (!staging.ok()) return staging.status();
   staging_ = *std::move(staging);
 
@@ -171,8 +175,19 @@ absl::Status NodeStore::open_rows(const Options& options) {
   return absl::OkStatus();
 }
 
-absl::Status NodeStore::write_format(const Format& format) {
-  return rocks_->ledger()->write_file(directory_, "FORMAT", to_text(format));
+absl::Status NodeStore::raise_format_version(std::uint64_t level) {
+  return update_format([level](Format& format) { format.version = std::max(format.version, level); });
+}
+
+absl::Status NodeStore::update_format(const std::function<void(Format&)>& change) {
+  const std::lock_guard lock(format_mutex_);
+  Format format = stored_format_;
+  change(format);
+  if (const std::string text = to_text(format); text != to_text(stored_format_)) {
+    if (auto status = rocks_->ledger()->write_file(directory_, "FORMAT", text); !status.ok()) return status;
+  }
+  stored_format_ = std::move(format);
+  return absl::OkStatus();
 }
 
 NodeStore::~NodeStore() {

@@ -1,6 +1,6 @@
 // A node's directory on disk, opened in the one right order:
 //
-//   LOCK  SUSPECT  FORMAT  BALLAST  TAIL.0  TAIL.1  db/ (RocksDB)  staging/ (emptied at each start)
+//   LOCK  SUSPECT  FORMAT  BALLAST  TAIL.0  TAIL.1  db/ (RocksDB)  staging/ (staging.h)
 //
 //   auto store = NodeStore::open({.directory = dir, .shards = shards, .fatal = stop_the_process});
 //   Node node(config, (*store)->store(), (*store)->take_log(), seed);
@@ -12,7 +12,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -52,8 +54,8 @@ class NodeStore {
   [[nodiscard]] DiskSpace& disk() { return *disk_; }              // any thread
   [[nodiscard]] Staging& staging() { return *staging_; }          // one thread of the runtime's
   [[nodiscard]] const RocksDb& rocks() const { return *rocks_; }  // for maintenance.h
-  // Replaces the file FORMAT of the open store. format() keeps returning what was read at open. Any thread.
-  absl::Status write_format(const Format& format);
+  // Makes versions below `level` refuse the store. format() keeps returning what was read at open. Any thread.
+  absl::Status raise_format_version(std::uint64_t level);
   // What the log held at open. Once.
   [[nodiscard]] std::vector<ReplicaImage> take_log() { return std::move(images_); }
   // So many bytes at the end of the log were never wholly written, and were cut off at open (wal_tail.h).
@@ -64,11 +66,17 @@ class NodeStore {
   [[noreturn]] void fail(const absl::Status& status) const { rocks_->fail(status); }
 
  private:
-  NodeStore(DirectoryLock lock, Format format) : lock_(std::move(lock)), format_(std::move(format)) {}
+  NodeStore(DirectoryLock lock, const Format& format)
+      : lock_(std::move(lock)), format_(format), stored_format_(format) {
+    format_.is_installing = false;
+  }
   absl::Status open_rows(const Options& options);
+  absl::Status update_format(const std::function<void(Format&)>& change);
 
   DirectoryLock lock_;  // first in, last out
   Format format_;
+  std::mutex format_mutex_;
+  Format stored_format_;  // as in the file
   std::string directory_;
   std::unique_ptr<DiskSpace> disk_;
   std::unique_ptr<RocksDb> rocks_;

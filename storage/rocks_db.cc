@@ -88,6 +88,7 @@ absl::StatusOr<std::unique_ptr<RocksDb>> RocksDb::open(const Options& options) {
   rocks->env_ = make_ledger_env(base_env, options.directory, rocks->ledger_);
   settings.db.env = rocks->env_.get();
   settings.log.disable_auto_compactions = settings.state.disable_auto_compactions = !options.compacts;
+  settings.state.sst_partitioner_factory = rocks->splitter_;
   const std::vector<rocksdb::ColumnFamilyDescriptor> families = {
       {rocksdb::kDefaultColumnFamilyName, rocksdb::ColumnFamilyOptions()},
       {"log", settings.log},
@@ -118,7 +119,26 @@ absl::StatusOr<std::unique_ptr<RocksDb>> RocksDb::open(const Options& options) {
   rocks->default_ = handles[0];
   rocks->log_ = handles[1];
   rocks->state_ = handles[2];
+  if (auto status = rocks->tolerate_level_0_backlog(); !status.ok()) return status;
   return rocks;
+}
+
+int RocksDb::level_0_files(rocksdb::ColumnFamilyHandle* family) const {
+  std::string files;
+  return db_->GetProperty(family, rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &files) ? std::stoi(files) : 0;
+}
+
+// Versions up to 0.3.0 ingested a whole shard into level 0. RocksDB would stop all writes, including the log's, until
+// one compaction has rewritten it. New messages are refused here meanwhile, but the replicas keep following.
+absl::Status RocksDb::tolerate_level_0_backlog() const {
+  const int files = level_0_files(state_);
+  if (options_.is_checkpoint || files < sizing().level_0_behind_files) return absl::OkStatus();
+  const rocksdb::Status status =
+      db_->SetOptions(state_, {{"level0_slowdown_writes_trigger", absl::StrCat(files + sizing().level_0_slow_files)},
+                               {"level0_stop_writes_trigger", absl::StrCat(files + sizing().level_0_stop_files)},
+                               {"soft_pending_compaction_bytes_limit", "0"},
+                               {"hard_pending_compaction_bytes_limit", "0"}});
+  return from_rocksdb("cannot configure the store", status);
 }
 
 RocksDb::~RocksDb() {

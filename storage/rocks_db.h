@@ -25,6 +25,8 @@
 #include "absl/status/statusor.h"
 #include "storage/failure.h"
 #include "storage/file_ledger.h"
+#include "storage/range_removal.h"
+#include "storage/replacement_gate.h"
 #include "storage/sizing.h"
 
 namespace chasqui::storage {
@@ -60,6 +62,11 @@ class RocksDb {
   [[nodiscard]] rocksdb::ColumnFamilyHandle* state() const { return state_; }
   [[nodiscard]] rocksdb::ColumnFamilyHandle* log() const { return log_; }
   [[nodiscard]] const Sizing& sizing() const { return options_.sizing; }
+  [[nodiscard]] bool compacts() const { return options_.compacts; }
+  [[nodiscard]] int level_0_files(rocksdb::ColumnFamilyHandle* family) const;
+  [[nodiscard]] ReplacementGate& gate() { return gate_; }
+  [[nodiscard]] const ReplacementGate& gate() const { return gate_; }
+  [[nodiscard]] TableSplitter& splitter() { return *splitter_; }
   // Has the WALs, the manifest and CURRENT. NodeStore adds its own files.
   [[nodiscard]] const std::shared_ptr<FileLedger>& ledger() const { return ledger_; }
 
@@ -75,9 +82,12 @@ class RocksDb {
  private:
   class Listener;
   explicit RocksDb(const Options& options);
+  [[nodiscard]] absl::Status tolerate_level_0_backlog() const;
   const Options options_;
   std::shared_ptr<Listener> listener_;
   const std::shared_ptr<FileLedger> ledger_ = std::make_shared<FileLedger>();
+  const std::shared_ptr<TableSplitter> splitter_ = std::make_shared<TableSplitter>();
+  ReplacementGate gate_;
   std::unique_ptr<rocksdb::Env> env_;  // outlives db_
   std::unique_ptr<rocksdb::DB> db_;
   rocksdb::ColumnFamilyHandle* default_ = nullptr;  // RocksDB insists on it; empty

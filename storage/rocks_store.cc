@@ -84,7 +84,27 @@ void RocksStore::write(const WriteBatch& batch) {
 }
 
 std::shared_ptr<const ReadSnapshot> RocksStore::snapshot() const {
-  return std::make_shared<const ReadSnapshot>(rocks_.db());
+  return std::make_shared<const ReadSnapshot>(rocks_.db(), rocks_.gate().enter());
+}
+
+std::shared_ptr<const ReadSnapshot> RocksStore::snapshot_of_whole_shards() const {
+  return std::make_shared<const ReadSnapshot>(rocks_.db(), rocks_.gate().enter_between_replacements());
+}
+
+std::shared_ptr<const ReadSnapshot> RocksStore::snapshot_for_scans() const {
+  return std::make_shared<const ReadSnapshot>(rocks_.db(), ReplacementGate::Pass{rocks_.gate().enter().finished, {}});
+}
+
+bool RocksStore::is_intact(const ReadSnapshot& snapshot, ShardId shard) const {
+  return rocks_.gate().is_intact(snapshot.pass(), keys::shard_begin(shard), keys::shard_end(shard));
+}
+
+std::uint64_t RocksStore::approximate_bytes(const std::string& begin, const std::string& end) const {
+  rocksdb::SizeApproximationOptions options;
+  options.include_memtables = true;
+  const rocksdb::Range range(slice(begin), slice(end));
+  std::uint64_t bytes = 0;
+  return rocks_.db().GetApproximateSizes(options, rocks_.state(), &range, 1, &bytes).ok() ? bytes : 0;
 }
 
 RangeResult RocksStore::read(const ReadSnapshot& snapshot, const RangeRead& range) const {
@@ -107,7 +127,9 @@ absl::StatusOr<RangeResult> RocksStore::read_in_bulk(const ReadSnapshot& snapsho
   rocksdb::ReadOptions options;
   options.snapshot = snapshot.get();
   options.fill_cache = false;
-  return scan_rows(options, range);
+  absl::StatusOr<RangeResult> rows = scan_rows(options, range);
+  if (rocks_.gate().is_intact(snapshot.pass(), range.begin, range.end)) return rows;
+  return absl::UnavailableError("a replica was replaced or moved away while it was being read: try again");
 }
 
 absl::StatusOr<RangeResult> RocksStore::scan_rows(const rocksdb::ReadOptions& options, const RangeRead& range) const {
@@ -147,14 +169,23 @@ std::vector<ShardId> RocksStore::shards() const {
   std::vector<ShardId> shards;
   ShardId next;
   for (; next <= map_shard_of(shards_) && next.value() < shard_ids_max; next = next.next()) shards.push_back(next);
-  const ReadSnapshot view(rocks_.db());
-  while (next.value() < shard_ids_max) {
-    const RangeResult first = read(view, {keys::shard_begin(next), keys::shard_end(ShardId(shard_ids_max - 1)), 1});
-    const std::optional<ShardId> found = first.rows.empty() ? std::nullopt : keys::shard_of(first.rows[0].key);
-    if (!found) break;
-    shards.push_back(*found);
-    next = found->next();
+  const ReadSnapshot view(rocks_.db(), rocks_.gate().enter());
+  const std::optional<ShardId> replaced = keys::shard_of(rocks_.gate().current_begin().value_or(""));
+  const auto add_shards_before = [&](const std::string& end) {
+    while (next.value() < shard_ids_max) {
+      const RangeResult first = read(view, {keys::shard_begin(next), end, 1});
+      const std::optional<ShardId> found = first.rows.empty() ? std::nullopt : keys::shard_of(first.rows[0].key);
+      if (!found) return;
+      shards.push_back(*found);
+      next = found->next();
+    }
+  };
+  if (replaced && *replaced >= next) {  // It cannot be read.
+    add_shards_before(keys::shard_begin(*replaced));
+    shards.push_back(*replaced);
+    next = replaced->next();
   }
+  add_shards_before(keys::shard_end(ShardId(shard_ids_max - 1)));
   return shards;
 }
 
@@ -205,12 +236,8 @@ StoreLoad RocksStore::load() const {
   if (db.GetIntProperty(rocks_.state(), rocksdb::DB::Properties::kCurSizeActiveMemTable, &number)) {
     load.memtable_bytes = number;
   }
-  std::string files;
-  for (auto* family : {rocks_.state(), rocks_.log()}) {
-    if (db.GetProperty(family, rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &files)) {
-      load.level_0_files = std::max<std::uint64_t>(load.level_0_files, std::stoull(files));
-    }
-  }
+  load.level_0_files =
+      static_cast<std::uint64_t>(std::max(rocks_.level_0_files(rocks_.state()), rocks_.level_0_files(rocks_.log())));
   if (db.GetIntProperty(rocksdb::DB::Properties::kIsWriteStopped, &number) && number != 0) load.slowed = true;
   if (db.GetIntProperty(rocksdb::DB::Properties::kActualDelayedWriteRate, &number) && number != 0) load.slowed = true;
   return load;

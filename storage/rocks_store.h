@@ -13,6 +13,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -27,14 +28,17 @@ namespace chasqui::storage {
 // The rows as they were at one moment. Holds old versions of rows back from being dropped: let go when read.
 class ReadSnapshot {
  public:
-  explicit ReadSnapshot(rocksdb::DB& db) : db_(db), snapshot_(db.GetSnapshot()) {}
+  ReadSnapshot(rocksdb::DB& db, ReplacementGate::Pass pass)
+      : db_(db), pass_(std::move(pass)), snapshot_(db.GetSnapshot()) {}
   ~ReadSnapshot() { db_.ReleaseSnapshot(snapshot_); }
   ReadSnapshot(const ReadSnapshot&) = delete;
   ReadSnapshot& operator=(const ReadSnapshot&) = delete;
   [[nodiscard]] const rocksdb::Snapshot* get() const { return snapshot_; }
+  [[nodiscard]] const ReplacementGate::Pass& pass() const { return pass_; }
 
  private:
   rocksdb::DB& db_;
+  ReplacementGate::Pass pass_;
   const rocksdb::Snapshot* snapshot_;
 };
 
@@ -60,17 +64,27 @@ class RocksStore final : public Store {
   [[nodiscard]] std::uint64_t row_lookups() const { return row_lookups_.load(std::memory_order_relaxed); }
   [[nodiscard]] std::uint64_t rows_written() const { return rows_written_.load(std::memory_order_relaxed); }
 
-  // Taken on the node's thread when a Read output is handed out, read wherever there is time.
+  // For brief reads, such as those of a Read output. A replacement of a shard (staging.h) that begins later waits for
+  // it. It shows nothing reliable of a shard that is being replaced already, which the core does not read.
   [[nodiscard]] std::shared_ptr<const ReadSnapshot> snapshot() const;
+  // Like snapshot(), but first waits until no shard is being replaced. Not for the node's thread.
+  [[nodiscard]] std::shared_ptr<const ReadSnapshot> snapshot_of_whole_shards() const;
+  // For read_in_bulk() only. It delays no replacement, so it may be kept for hours.
+  [[nodiscard]] std::shared_ptr<const ReadSnapshot> snapshot_for_scans() const;
+
   [[nodiscard]] RangeResult read(const ReadSnapshot& snapshot, const RangeRead& range) const;
   // For scrubs and copies of a shard. It does not fill the cache, and it returns a read error instead of ending the
-  // process.
+  // process. Unavailable: the shard has been replaced since the snapshot was taken, or was being replaced then.
   [[nodiscard]] absl::StatusOr<RangeResult> read_in_bulk(const ReadSnapshot& snapshot, const RangeRead& range) const;
+  // Whether read_in_bulk() can still read the shard from this snapshot.
+  [[nodiscard]] bool is_intact(const ReadSnapshot& snapshot, ShardId shard) const;
+  // An estimate of the disk space that the range takes, from the tables' indexes.
+  [[nodiscard]] std::uint64_t approximate_bytes(const std::string& begin, const std::string& end) const;
 
   // Writes all that is in memory to the disk and waits for it.
   void flush_state() const;
   // The shards that can have rows here, in ascending order: all of cell 0, that of the cluster map, and those of the
-  // other cells that have any.
+  // other cells that have any or are being replaced.
   [[nodiscard]] std::vector<ShardId> shards() const;
 
   // Of every shard that has rows on the disk, as of now.

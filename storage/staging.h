@@ -1,18 +1,19 @@
-// Rows of another replica on their way into the store: gathered in table files beside it, then put in the place of a
-// whole range at once.
+// Stages another replica's rows in table files beside the store, and then replaces a key range with them.
 //
-//   <store>/staging/<stream>-<n>.sst
+//   <store>/staging/<stream>-<n>.sst   the staged rows
+//   <store>/staging/INTENT             a state.StagedReplacement, while a range is being replaced
 //
-// ingest() is one call of RocksDB's for all files: the first deletes the range, the next bring the rows, each file
-// above the one before (shown for Debian's 7.8.3: store_conformance_test). It is atomic and durable when it returns; a
-// crash before leaves the old rows, and staging/ is emptied at open. Without staged rows it is one write and a flush,
-// which adds one file to level 0 instead of three. Not thread-safe: one thread at a time. Failures are those of the
-// store: want of room, or the end (failure.h).
+// A replacement empties the range first (range_removal.h), so that the tables land on the last level without being
+// rewritten. That takes several steps, which the intent makes atomic: a crash before it is written leaves the old rows,
+// and open() repeats all steps after a later one. Readers are kept out meanwhile (replacement_gate.h).
+//
+// Use it from one thread at a time. Failures are those of the store (failure.h).
 #pragma once
 
 #include <rocksdb/sst_file_writer.h>
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <span>
@@ -23,23 +24,31 @@
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/store.h"
+#include "proto/state.pb.h"
 #include "storage/rocks_db.h"
 
 namespace chasqui::storage {
 
+inline constexpr char staging_intent_file[] = "INTENT";
+
 class Staging {
  public:
-  // Empties `directory`, or makes it. `rocks` outlives it.
-  static absl::StatusOr<std::unique_ptr<Staging>> open(RocksDb& rocks, std::string directory);
+  // Durably records whether an intent may exist, so that versions that would ignore it refuse the store.
+  using MarkInstalling = std::function<absl::Status(bool)>;
 
-  // Another instance in a subdirectory, for another thread.
+  // Finishes an interrupted replacement, and then empties or creates `directory`. `rocks` outlives the result.
+  static absl::StatusOr<std::unique_ptr<Staging>> open(RocksDb& rocks, std::string directory,
+                                                       MarkInstalling mark_installing);
+
+  // Another instance in a subdirectory, for ingest_into_empty_range() on another thread.
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Staging>> fork(const std::string& name) const {
-    return open(rocks_, directory_ + "/" + name);
+    return open(rocks_, directory_ + "/" + name, nullptr);
   }
 
   // Keys ascend over all calls for one stream.
   absl::Status add(StreamId stream, std::span<const Row> rows);
-  // What was added, and `local` (which ascends too, and shares no key with it), are from now on all that the range has.
+  // Durably replaces all rows of the range with those that were added, and with `local`, which ascends too and shares
+  // no key with them. It waits for all snapshots from RocksStore::snapshot(), so the calling thread must hold none.
   absl::Status ingest(StreamId stream, const std::string& begin, const std::string& end, std::span<const Row> local);
   // Cheaper than ingest(), for a range that has never had a row.
   absl::Status ingest_into_empty_range(StreamId stream);
@@ -47,20 +56,24 @@ class Staging {
 
  private:
   struct Stream {
-    std::vector<std::string> files;                   // finished
-    std::unique_ptr<rocksdb::SstFileWriter> writing;  // the last of them, not finished
-    std::uint64_t made = 0;
+    std::vector<std::string> tables;                  // their file names
+    std::unique_ptr<rocksdb::SstFileWriter> writing;  // the last of them, unless it is finished
   };
-  Staging(RocksDb& rocks, std::string directory) : rocks_(rocks), directory_(std::move(directory)) {}
-  absl::Status begin_file(StreamId id, Stream& stream);
-  absl::Status end_file(Stream& stream);
-  absl::Status ingest_files(StreamId id, const std::vector<std::string>& files);
-  absl::Status erase(const std::string& begin, const std::string& end, std::span<const Row> local);
-  [[nodiscard]] bool has_in_memory(const std::string& begin, const std::string& end) const;  // a row of that range
+
+  Staging(RocksDb& rocks, std::string directory, MarkInstalling mark_installing)
+      : rocks_(rocks), directory_(std::move(directory)), mark_installing_(std::move(mark_installing)) {}
+  [[nodiscard]] std::string path_of(const std::string& name) const { return directory_ + "/" + name; }
+  absl::Status begin_table(StreamId id, Stream& stream);
+  absl::Status end_table(Stream& stream);
+  [[nodiscard]] absl::Status verify_table(const std::string& name) const;
+  absl::Status finish_interrupted_replacement();
+  absl::Status replace(const state::StagedReplacement& intent);
+  absl::Status ingest_tables(std::span<const std::string> names);
   void wait_for_room_in_level_0(std::size_t added_files) const;
 
   RocksDb& rocks_;
   const std::string directory_;
+  const MarkInstalling mark_installing_;
   std::map<StreamId, Stream> streams_;
 };
 

@@ -100,13 +100,12 @@ TEST(Ingest, nor_does_it_with_erasures_in_between) {
 
 // A flushed file has rows of all shards, so its compaction writes all of level 1 again: seconds, for each shard taken
 // in.
-TEST(Ingest, flushes_nothing_unless_rows_of_its_range_are_in_memory) {
+TEST(Ingest, flushes_nothing_if_its_range_is_empty) {
   Ten ten;
-  ten.node->store().flush_state();
+  ten.erase({});
   ten.node->store().write(applied(1, 5, 1));
   ten.ingest();
   EXPECT_EQ(ten.node->store().flushed_applied(ShardId(1)), RaftIndex());
-  EXPECT_EQ(ten.node->store().get(keys::handle(ShardId(0), "old")), std::nullopt);
 
   WriteBatch removal;  // which no reader of the range sees
   removal.writes.push_back({keys::handle(ShardId(0), "new"), std::nullopt});
@@ -116,11 +115,11 @@ TEST(Ingest, flushes_nothing_unless_rows_of_its_range_are_in_memory) {
 }
 
 // A drain erases dozens of replicas, each in two steps.
-TEST(Ingest, of_no_rows_adds_one_file_to_level_0) {
+TEST(Ingest, of_no_rows_adds_no_file_to_level_0) {
   Ten ten;
   ten.node->store().flush_state();
   ten.erase({{keys::ingested(ShardId(0)), "being erased"}});
-  EXPECT_EQ(ten.node->store().load().level_0_files, 2U);
+  EXPECT_EQ(ten.node->store().load().level_0_files, 0U);
   EXPECT_EQ(ten.node->store().flushed_applied(ShardId(0)), RaftIndex()) << "it survives a crash";
   EXPECT_EQ(ten.node->store().get(keys::handle(ShardId(0), "old")), std::nullopt);
   EXPECT_EQ(ten.node->store().get(keys::ingested(ShardId(0))), "being erased");

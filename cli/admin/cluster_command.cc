@@ -11,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/time.h"
 #include "cli/admin/admin_line.h"
 #include "cli/admin/cluster_cells.h"
 #include "cli/admin/cluster_join.h"
@@ -117,6 +118,15 @@ void print_versions(const json::object& status) {
                 printable(build).c_str());
 }
 
+std::string copy_text(const json::object& copy) {
+  std::string text = absl::StrCat("node ", number_at(copy, "process"), " is copying shard ", number_at(copy, "shard"));
+  if (!copy.contains("source")) return text + ": waiting for its turn";
+  absl::StrAppend(&text, " from node ", number_at(copy, "source"), ": ", number_at(copy, "bytes") / 1'000'000, " MB");
+  if (!copy.contains("percent")) return text;
+  const auto left = absl::Seconds(static_cast<std::int64_t>(number_at(copy, "remaining_s")));
+  return absl::StrCat(text, ", ", number_at(copy, "percent"), " %, about ", absl::FormatDuration(left), " left");
+}
+
 // One line for each process, then how the shards stand.
 void print_status(const json::object& status) {
   const std::vector<std::uint64_t> with_map = numbers_at(status, "map_at");
@@ -151,6 +161,12 @@ void print_status(const json::object& status) {
                   number_at(status, "incomplete"), number_at(status, "held_here"))));  // it counts the cluster map too
   const std::uint64_t moving = status.contains("moving") ? number_at(status, "moving") : 0;
   if (moving > 0) std::printf("%llu on their way to other nodes\n", static_cast<unsigned long long>(moving));
+  for (const json::object& copy : objects_at(status, "copies")) std::puts(copy_text(copy).c_str());
+  if (const std::size_t nodes = status.at("processes").as_array().size(); nodes > 3 && status.contains("fatal_pairs")) {
+    std::puts(absl::StrCat(number_at(status, "fatal_pairs"), " of the ", nodes * (nodes - 1) / 2,
+                           " pairs of nodes share a shard, which loses its majority if both fail")
+                  .c_str());
+  }
   // Nodes that refuse this one are running, so a rescue or a recovery would be the wrong advice.
   const bool is_refused = std::ranges::any_of(objects_at(status, "warnings"), [](const json::object& warning) {
     return string_at(warning, "code") == "refused_by_peer";

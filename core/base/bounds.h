@@ -163,6 +163,8 @@
   X(moves_node_max, 2, 2)                                 \
   X(gone_after_ms, 300000, 300000)                        \
   X(log_tails_bytes_max, 268435456, 268435456)            \
+  X(log_retention_ms, 86400000, 86400000)                 \
+  X(log_retention_disk_percent, 10, 10)                   \
   X(scrub_interval_ms, 172800000, 172800000)              \
   X(scrub_bytes_per_s, 8388608, 8388608)                  \
   X(purge_interval_ms, 172800000, 172800000)              \

@@ -83,6 +83,8 @@ constexpr std::uint32_t scim_lifecycle = 17;    // SCIM has groups, and tells a 
 constexpr std::uint32_t degraded_nodes = 17;    // nodes compare their speed, and a slow one hands its shards over
 constexpr std::uint32_t deletion_audit = 18;    // the deletion of a group has an audit entry
 constexpr std::uint32_t scim_evictions = 18;    // a SCIM client can remove a member whom it has not listed
+constexpr std::uint32_t staged_intents = 18;    // a store can be in the middle of installing a snapshot
+constexpr std::uint32_t retained_logs = 18;     // the log on disk is kept for an absent replica
 constexpr std::uint32_t newest = 18;            // that this program applies
 
 }  // namespace chasqui::levels

@@ -63,7 +63,9 @@
 #include "core/node/messaging/session_relay.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/replication/archive_gate.h"
+#include "core/node/replication/backlog_reads.h"
 #include "core/node/replication/fresh_reads.h"
+#include "core/node/replication/log_keeper.h"
 #include "core/node/replication/log_trim.h"
 #include "core/node/replication/prefetcher.h"
 #include "core/node/replication/proposals.h"
@@ -129,6 +131,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void input(Now now, PeerUnreachable& in, Outputs& out);
   void input(Now now, LogAppended& in, Outputs& out);
   void input(Now now, ReadDone& in, Outputs& out);
+  void input(Now now, LogReadDone& in, Outputs& out) { backlog_reads_.done(now, in, out); }
   void input(Now now, StoreFlushed& in, Outputs& out);
   void input(Now now, StreamRowsWritten& in, Outputs& out);
   void input(Now now, StreamIngested& in, Outputs& out);
@@ -309,6 +312,8 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   Verifications verifications_;
   Verifications::Ticket operator_ticket_ = 0;  // of the last VerifyCall
   Repair repair_;
+  LogKeeper log_keeper_{config_, pressure_, feature_level_, shards_, proposals_};
+  BacklogReads backlog_reads_{config_.limits, shards_, proposals_};
   LogTrim log_trim_;
 };
 

@@ -70,6 +70,7 @@ void Node::Impl::check_invariants(std::span<const ShardId> concerned) const {
   asks_.check_invariants();
   prefetcher_.check_invariants(shards_);
   liveness_.check_invariants(now_);
+  backlog_reads_.check_invariants();
   log_trim_.check_invariants();
   tasks_.check_invariants();
   jobs_.check_invariants();

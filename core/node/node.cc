@@ -78,6 +78,7 @@ Node::Impl::Impl(const NodeConfig& config, const meta::SharedMap& map, Store& st
       rows_(config_.limits, store, shards_),
       proposals_(config_.limits, pressure_, clock_, shards_, router_, stores_, peers_,
                  [this](Shard& shard, const replica::Install& install, Outputs& out) {
+                   scrub_.forget(shard.id, out);
                    state_transfer_.begin(Now{now_, {}}, shard, install, out);
                  }),
       feature_level_(config_, neighbours_, shards_, peers_, *this,
@@ -127,7 +128,7 @@ Node::Impl::Impl(const NodeConfig& config, const meta::SharedMap& map, Store& st
                 ReplaceStoresCall call{CallId(), {store}};
                 input(now, call, out);
               }),
-      log_trim_(shards_, rows_, proposals_, state_transfer_) {
+      log_trim_(shards_, rows_, proposals_, log_keeper_) {
   CHASQUI_ASSERT(config.shards.value > 0 && config.shards.value <= bounds::shards_max, "1 to 65,536 shards");
   follow_cells();
   holdings_.open(std::move(log));
@@ -360,13 +361,14 @@ void Node::Impl::input(Now now, ReadDone& in, Outputs& out) {
   rows_.done(now, in, out);
 }
 void Node::Impl::input(Now now, StoreFlushed& in, Outputs& out) {
-  state_transfer_.flushed(now, in, out);
+  log_keeper_.flushed(now, in, out);
 }
 void Node::Impl::input(Now now, StreamRowsWritten& in, Outputs& out) {
   state_transfer_.rows_written(now, in, out);
 }
 void Node::Impl::input(Now now, StreamIngested& in, Outputs& out) {
-  if (!holdings_.ingested(now, in.stream, out)) state_transfer_.ingested(now, in, out);
+  if (holdings_.ingested(now, in.stream, out)) return log_keeper_.replica_erased();
+  state_transfer_.ingested(now, in, out);
 }
 
 void Node::Impl::input(Now, Pressure& in, Outputs& out) {

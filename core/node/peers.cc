@@ -215,6 +215,8 @@ void Node::Impl::beat(Now now, Outputs& out) {
   sessions_.schedule_renewal(now, tick_);
   if (beats_ % beats_per_announcement == 0) {
     if (!neighbours_.is_large()) feature_level_.refuse_older_in_store(is_linked, out);
+    log_keeper_.release(now, out);
+    state_transfer_.forget_finished_copies(now);
     for (Shard* shard : shards_.held()) {
       if (!shard->led()) continue;
       shard->leading->registry.expire(config_.node, now);

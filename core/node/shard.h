@@ -163,6 +163,10 @@ struct Shard {
       : id(shard), replica(std::move(r)), machine(std::move(m)) {}
   // As far as this node has acted on it.
   [[nodiscard]] bool led() const { return leading != nullptr; }
+  // Its replica here hears no leader, or is catching up.
+  [[nodiscard]] bool is_behind(Now now) const {
+    return !led() && (replica.installing() || !replica.hears_leader(now) || replica.is_far_behind());
+  }
 
   ShardId id;
   replica::Replica replica;

@@ -53,6 +53,7 @@ void Node::Impl::settle(Now now, Outputs& out) {
   while (shards_.any_touched()) seen.push_back(shards_.take_touched().id);
   sessions_.tell_gone();
   pump_touched();
+  backlog_reads_.move(now, out);
   std::ranges::sort(seen);
   seen.erase(std::ranges::unique(seen).begin(), seen.end());
   // What came while a long log was replayed may be as long again. beat() repeats this check.
@@ -71,6 +72,7 @@ void Node::Impl::settle(Now now, Outputs& out) {
 
 void Node::Impl::pump(Shard& shard, Now now, Outputs& out) {
   role(shard, now, out);
+  backlog_reads_.notice(shard);
   if (!shard.led()) return;
   proposals_.tell_late(shard, now, out);
   fresh_reads_.serve(now, shard, out);

@@ -65,11 +65,12 @@ NodeWatch Node::Impl::watch(Now now) const {
   NodeWatch watch{asks_.accepted(), gateway_.delivered()};
   watch.shards_without_leader = router_.without_leader();
   for (const Shard* shard : shards_.held()) {
-    if (shards_.is_of_map(shard->id) || shard->led()) continue;
-    if (shard->replica.installing() || !shard->replica.hears_leader(now)) ++watch.replicas_behind;
+    if (!shards_.is_of_map(shard->id) && shard->is_behind(now)) ++watch.replicas_behind;
   }
   if (!started_) return watch;
   scrub_.report(now, watch);
+  watch.retained_log_bytes = log_keeper_.retained_bytes();
+  watch.copies = state_transfer_.copies(now);
   watch.is_store_damaged = repair_.is_damaged();
   watch.is_rebuilding = repair_.is_rebuilding();
   watch.clock = clock_.record(now);

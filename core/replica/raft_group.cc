@@ -84,6 +84,7 @@ void RaftGroup::start_library(Outputs& out) {
   CHASQUI_ASSERT(phase_ == Phase::Starting && starting_ != nullptr, "the library starts once, from a checked image");
   CHASQUI_ASSERT(all_synced(), "and only when that image is on disk (rule 13)");
   const std::unique_ptr<ReplicaImage> image = std::move(starting_);
+  retention_.reset(LogRetention::split_off(*image));
   snapshot_ = image->snapshot;
   delivered_ = snapshot_.index;
   // The library takes the end of the log from the entries: without any it must begin behind the snapshot.
@@ -307,8 +308,8 @@ void RaftGroup::appended(Now now, std::uint64_t count, Outputs& out) {
     if (snapshot_.index.value() > descriptor_trailing_) {
       const RaftIndex drop(snapshot_.index.value() - descriptor_trailing_);
       if (drop > tail_.base()) {
+        retain_or_drop(drop);  // The descriptor had to be synced before.
         tail_.drop_to(drop);
-        drop_below_ = drop.next();  // goes with the next write: the descriptor had to be synced before
       }
     }
   }

@@ -28,7 +28,9 @@
 #include "core/base/now.h"
 #include "core/log_image.h"
 #include "core/replica/configuration.h"
+#include "core/replica/lagging_followers.h"
 #include "core/replica/lease.h"
+#include "core/replica/log_retention.h"
 #include "core/replica/log_tail.h"
 #include "core/replica/raft_c.h"
 #include "core/replica/raft_group_clock.h"
@@ -52,6 +54,8 @@ class RaftGroup {
     std::uint64_t entry_bytes_max = 1'048'576;     // of a peer's entries: above, the message is dropped
     unsigned random = 1;                           // seed of the election timers
     Duration quiesce_after{};                      // 0: this replica never offers to quiesce
+    bool reads_log = false;                        // the owner serves backlogs()
+    std::uint64_t backlog_bytes = 262'144;         // of one batch from the log on disk
   };
 
   explicit RaftGroup(const Settings& settings, const Rules& rules = Rules());
@@ -103,8 +107,19 @@ class RaftGroup {
   // The state up to `index` is on disk: writes a descriptor, and when that is synced forgets the entries up to
   // `index - trailing`. False, and nothing is done: rule 23 forbids it, or a descriptor is under way.
   bool compact(Now now, RaftIndex index, std::uint64_t trailing, Outputs& out);
-  // Removes all entries up to the snapshot from the log on disk. The trailing entries in memory are not affected.
-  void drop_from_disk(Outputs& out);
+  // Removes all entries up to the snapshot from the log on disk, except those that are retained. The trailing entries
+  // in memory are not affected.
+  void drop_from_disk(Now now, Outputs& out);
+
+  // The log on disk (raft_group_backlog.cc). See the functions of the same name in replica.h.
+  void set_retention(const RetentionPolicy& policy) { retention_policy_ = policy; }
+  void release_retained(Now now, const RetentionPolicy& policy, Outputs& out);
+  [[nodiscard]] const LogRetention& retention() const { return retention_; }
+  [[nodiscard]] bool has_lagging_followers() const { return !lagging_.empty(); }
+  [[nodiscard]] std::vector<Backlog> backlogs(Now now) const;
+  [[nodiscard]] std::optional<LogRead> read_backlog(Now now, ReplicaId follower, Outputs& out);
+  void send_backlog(Now now, const LogReadDone& read, Outputs& out);
+  [[nodiscard]] bool is_far_behind() const;
 
   // An entry of its own that says nothing: when it is handed out in this term, nobody else led when this was called.
   absl::Status barrier(Now now, RaftIndex& index, Outputs& out);
@@ -177,6 +192,7 @@ class RaftGroup {
   void absorb(const raft_update& update, Offered offered, Outputs& out);
   void take_entries(const raft_update& update, Offered offered, LogAppend& append);
   void send(const raft_message& message, Outputs& out);
+  void stamp_append(ReplicaId to, peer::AppendEntries& append);
   void settle(Outputs& out);  // hand out what is committed; the barrier of a new leader
   LogAppend& new_append(Outputs& out);
   void give_write(const LogAppend& append);
@@ -209,6 +225,18 @@ class RaftGroup {
   [[nodiscard]] bool goes_before_us(const peer::RaftMessage& request) const;
   [[nodiscard]] bool may_speak(ReplicaId from, bool answers) const;
 
+  // raft_group_backlog.cc
+  [[nodiscard]] RaftIndex match_of(ReplicaId peer) const;       // 0: unknown
+  [[nodiscard]] bool library_serves(RaftIndex position) const;  // a follower whose log ends there
+  template <class Visit>
+  void for_each_need(Visit visit) const;
+  [[nodiscard]] RaftIndex announce_floor();
+  void retain_or_drop(RaftIndex up_to);
+  void release(const RetentionPolicy& policy);
+  void track_lagging(ReplicaId peer, const peer::AppendResult& result);
+  [[nodiscard]] bool needs_snapshot(ReplicaId peer);  // when the library offers it one
+  void forget_removed_followers();
+
   // raft_group_quiescence.cc
   [[nodiscard]] bool is_idle() const;  // this replica leads, and its heartbeats offer to quiesce
   [[nodiscard]] bool relies_on(NodeId node) const;
@@ -236,6 +264,11 @@ class RaftGroup {
   WriteQueue writes_;
   SendFence fence_;
   Lease lease_;
+  LogRetention retention_;
+  RetentionPolicy retention_policy_;
+  LaggingFollowers lagging_;
+  RaftIndex inherited_floor_;  // of a leader: the need of a follower that has not confirmed an entry in this term
+  RaftIndex heard_commit_;     // the highest that a leader has announced
 
   std::unique_ptr<ReplicaImage> starting_;  // while the new term of rule 13 is not synced
   std::uint64_t start_write_ = 0;           // the write that must be synced before the library starts

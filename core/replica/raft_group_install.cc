@@ -76,6 +76,7 @@ void RaftGroup::end_install(Outputs& out) {
   snapshot_ = *std::exchange(installing_, std::nullopt);
   install_written_ = false;
   tail_.reset(snapshot_.index, snapshot_.term);
+  retention_.reset({snapshot_.index, snapshot_.term, {}});
   delivered_ = snapshot_.index;
   const auto configuration = parse_configuration(snapshot_.configuration);
   CHASQUI_ASSERT(configuration.has_value(), "an offered configuration was checked");
@@ -95,6 +96,7 @@ ReplicaImage RaftGroup::image() const {
   image.shard = settings_.shard;
   image.hard_state = {term(), ReplicaId(raft_.voted_for)};
   image.snapshot = snapshot_;
+  image.retained = retention_.log();
   image.first_index = tail_.base().next();
   for (RaftIndex index = image.first_index; index <= tail_.last(); index = index.next()) {
     image.entries.push_back(tail_.at(index));

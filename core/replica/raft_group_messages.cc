@@ -224,4 +224,11 @@ raft_entry_type to_raft(EntryType type) {
   return RAFT_COMMAND;
 }
 
+void add_entry(const LogEntry& entry, peer::AppendEntries& append) {
+  peer::RaftEntry& added = *append.add_entries();
+  added.set_term(entry.term.value());
+  added.set_type(to_peer(entry.type));
+  if (entry.payload) added.set_payload(*entry.payload);
+}
+
 }  // namespace chasqui::replica

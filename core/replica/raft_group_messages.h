@@ -32,4 +32,6 @@ constexpr int append_entries_max = 4096;
 [[nodiscard]] peer::RaftEntry::Type to_peer(EntryType type);
 [[nodiscard]] raft_entry_type to_raft(EntryType type);
 
+void add_entry(const LogEntry& entry, peer::AppendEntries& append);
+
 }  // namespace chasqui::replica

@@ -129,6 +129,7 @@ void RaftGroup::receive_append_result(const peer::RaftMessage& message, Outputs&
     const std::uint64_t now = Lease::stamp(now_.mono);
     const std::uint64_t heard = CHASQUI_CANARY("lease_from_answer") ? now : result.echo();
     if (result.echo() <= now) lease_.echoed(ReplicaId(message.from()), heard);
+    track_lagging(ReplicaId(message.from()), result);
   }
   receive_plain(message, out);
   if (ours) count_quiesced(message);
@@ -146,6 +147,8 @@ void RaftGroup::receive_append(const peer::RaftMessage& message, Outputs& out) {
   if (!answering_stale_) {
     heard_from(incoming.from, incoming.term);
     heard_.stamp = std::max(heard_.stamp, append.sent_at());
+    heard_commit_ = std::max(heard_commit_, incoming.commit);
+    if (append.retain_from() != 0) retention_.hear_floor(RaftIndex(append.retain_from() - 1));
     if (installing_) {
       // The library ignores entries meanwhile, and wants one to know them by. There is no log to compare them with.
       if (append.entries_size() > 0) incoming.entries.push_back({incoming.term, EntryType::Barrier, nullptr});

@@ -35,6 +35,8 @@ void RaftGroup::absorb(const raft_update& update, Offered offered, Outputs& out)
   if ((update.flags & update_snapshot) != 0) begin_install(update, out);
   if ((update.flags & update_state) != 0 || hard_state) {
     lease_.reset();
+    lagging_.clear();
+    inherited_floor_ = std::max(retention_.floor(), retention_.base());
     wake(now_);
     quiescence_.followers.clear();
     term_begin_ = RaftIndex();
@@ -82,12 +84,7 @@ void RaftGroup::send(const raft_message& message, Outputs& out) {
     case RAFT_APPEND_ENTRIES: {
       // The library leaves `entries` uninitialised.
       auto* append = sent.mutable_append();
-      append->set_sent_at(Lease::stamp(now_.mono));
-      append->set_quiesce(is_idle());
-      // Only this follower must confirm again, because the heartbeats of different followers can be out of phase.
-      std::erase(quiescence_.confirmed, ReplicaId(message.server_id));
-      raft_index match = 0;
-      if (raft_match_index(&raft_, message.server_id, &match) == 0) append->set_stored(match);
+      stamp_append(ReplicaId(message.server_id), *append);
       std::uint64_t bytes = 0;
       for (unsigned i = 1; i <= message.append_entries.n_entries; ++i) {
         const RaftIndex index(message.append_entries.prev_log_index + i);
@@ -96,14 +93,12 @@ void RaftGroup::send(const raft_message& message, Outputs& out) {
         // Rule 27: the remaining entries count as lost, and the library sends them again.
         bytes += entry.payload ? entry.payload->size() : 0;
         if (i > 1 && bytes > bounds::peer_frame_bytes_max * 3 / 4) break;
-        auto* filled = append->add_entries();
-        filled->set_term(entry.term.value());
-        filled->set_type(to_peer(entry.type));
-        if (entry.payload) filled->set_payload(*entry.payload);
+        add_entry(entry, *append);
       }
       break;
     }
     case RAFT_INSTALL_SNAPSHOT: {  // and `conf`
+      if (!needs_snapshot(ReplicaId(message.server_id))) return;
       const auto configuration = parse_configuration(snapshot_.configuration);
       CHASQUI_ASSERT(configuration.has_value(), "a descriptor's configuration decodes");
       *sent.mutable_install()->mutable_configuration() = *configuration;
@@ -119,6 +114,7 @@ void RaftGroup::send(const raft_message& message, Outputs& out) {
         result->set_echo(heard_.stamp);
         result->set_quiesced(is_quiesced());
       }
+      if (installing_) result->set_is_busy(true);
       break;
     }
     case RAFT_REQUEST_VOTE_RESULT: {
@@ -133,6 +129,15 @@ void RaftGroup::send(const raft_message& message, Outputs& out) {
     case RAFT_TIMEOUT_NOW: break;
   }
   fence_.send(std::move(sent), writes_.synced(), out.messages);
+}
+
+void RaftGroup::stamp_append(ReplicaId to, peer::AppendEntries& append) {
+  append.set_sent_at(Lease::stamp(now_.mono));
+  append.set_quiesce(is_idle());
+  // Only this follower must confirm again, because the heartbeats of different followers can be out of phase.
+  std::erase(quiescence_.confirmed, to);
+  append.set_stored(match_of(to).value());
+  append.set_retain_from(announce_floor().next().value());
 }
 
 RaftIndex RaftGroup::stored_and_committed() const {
@@ -178,17 +183,14 @@ void RaftGroup::feed_configuration(RaftIndex index, Outputs& out) {
   event.configuration.conf = to_raft(*configuration);  // taken or closed by the library
   const int rv = step(event, {}, out);
   CHASQUI_ASSERT(rv == 0, "a configuration fails only without memory");
-}
-
-void RaftGroup::drop_from_disk(Outputs& out) {
-  drop_below_ = snapshot_.index.next();
-  give_write(new_append(out));
+  forget_removed_followers();
 }
 
 LogAppend& RaftGroup::new_append(Outputs& out) {
   LogAppend& append = out.appends.emplace_back();
   append.shard = settings_.shard;
   append.drop_below = std::exchange(drop_below_, RaftIndex());
+  if (append.drop_below) append.retained = retention_.take_change();
   return append;
 }
 

@@ -24,6 +24,8 @@ RaftGroup::Settings settings_of(const Config& config) {
   settings.heartbeat_ms = static_cast<unsigned>(limits.heartbeat_ms);
   settings.entry_bytes_max = limits.raft_entry_bytes_max;
   if (config.may_quiesce) settings.quiesce_after = limit_ms(limits.quiesce_after_ms);
+  settings.reads_log = config.reads_log;
+  settings.backlog_bytes = std::min<std::uint64_t>(limits.stream_part_bytes, 1 << 20);
   // Replicas of one Raft group, and Raft groups of one node, draw different timers.
   Random random(config.seed);
   settings.random = static_cast<unsigned>(random.next_64());
@@ -146,6 +148,7 @@ class Replica::Impl {
   }
 
   void flushed(Now now, RaftIndex applied, const Keep& keep, Outputs& out) {
+    group_->set_retention(keep.on_disk);
     // The state may be ahead of what this incarnation knows to be committed: the descriptor is not.
     const RaftIndex index = std::min(applied, group_->delivered());
     const LogTail& tail = group_->tail();
@@ -155,11 +158,6 @@ class Replica::Impl {
     const bool pays = index.value() - from.value() > 2 * limits_.log_trailing_entries ||
                       tail.bytes_between(from, index) > keep.bytes_max;
     if (!pays && !group_->lacks_payloads() && !CHASQUI_MAYBE("compact_early")) return;
-    // With a newer descriptor the library would offer that one to who has just taken the last, and so on for ever.
-    if (keep.above && keep.above < index) {
-      CHASQUI_MARK("log_kept_for_stream");
-      return;
-    }
     CHASQUI_MARK("log_compacted");
     const std::uint64_t kept = trailing(index, keep);
     CHASQUI_ASSERT(kept <= index.value(), "no more is kept than there was");
@@ -169,12 +167,12 @@ class Replica::Impl {
   bool trim_log(Now now, RaftIndex index, const Keep& keep, Outputs& out) {
     if (index <= RaftIndex(1)) return true;  // the first entry is only a configuration
     if (!group_->running() || group_->installing() || index > group_->delivered()) return false;
+    group_->set_retention(keep.on_disk);
     if (group_->snapshot_index() >= index) {
-      group_->drop_from_disk(out);
+      group_->drop_from_disk(now, out);
       return true;
     }
-    if (!keep.above || keep.above >= index)
-      enter(out, [&] { group_->compact(now, index, trailing(index, keep), out); });
+    enter(out, [&] { group_->compact(now, index, trailing(index, keep), out); });
     return false;
   }
 
@@ -381,6 +379,38 @@ void Replica::flushed(Now now, RaftIndex applied, const Keep& keep, Outputs& out
 
 bool Replica::trim_log(Now now, RaftIndex index, const Keep& keep, Outputs& out) {
   return impl_->trim_log(now, index, keep, out);
+}
+
+void Replica::release_retained(Now now, const RetentionPolicy& policy, Outputs& out) {
+  impl_->group_->release_retained(now, policy, out);
+}
+
+std::uint64_t Replica::retained_bytes() const {
+  return impl_->group_->retention().bytes();
+}
+
+RaftIndex Replica::dropped_index() const {
+  return impl_->group_->retention().base();
+}
+
+bool Replica::has_lagging_followers() const {
+  return impl_->group_->has_lagging_followers();
+}
+
+std::vector<Backlog> Replica::backlogs(Now now) const {
+  return impl_->group_->backlogs(now);
+}
+
+std::optional<LogRead> Replica::read_backlog(Now now, ReplicaId follower, Outputs& out) {
+  return impl_->group_->read_backlog(now, follower, out);
+}
+
+void Replica::send_backlog(Now now, const LogReadDone& read, Outputs& out) {
+  impl_->group_->send_backlog(now, read, out);
+}
+
+bool Replica::is_far_behind() const {
+  return impl_->group_->is_far_behind();
 }
 
 bool Replica::leads() const {

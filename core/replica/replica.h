@@ -19,6 +19,8 @@
 #include "core/base/now.h"
 #include "core/base/random.h"
 #include "core/log_image.h"
+#include "core/replica/lagging_followers.h"
+#include "core/replica/log_retention.h"
 #include "proto/peer.pb.h"
 
 namespace chasqui::replica {
@@ -31,6 +33,7 @@ struct Config {
   Seed seed{};                     // for election timers
   RaftTerm first_term{1};          // above those of any Raft group that the shard had before
   bool may_quiesce = false;        // the owner calls suspect() and reconnected()
+  bool reads_log = false;          // the owner serves backlogs(); otherwise, a follower needs what is in memory
 };
 
 struct Committed {
@@ -141,18 +144,30 @@ class Replica {
   // yet.
   void give_up_install(Now now, RaftIndex applied, std::optional<Ingested> ingested, Outputs& out);
 
-  // How much of the log a replica keeps for others: all above the descriptor of a stream (0: there is none), else some
-  // for who was away shortly.
+  // How much of the applied log a replica keeps for others: a few entries in memory, and what they lack on disk.
   struct Keep {
-    RaftIndex above;
     std::uint64_t bytes_max = 8 * 1024 * 1024;
     RaftIndex none_up_to = {};  // entries up to this one are too old to keep: they may contain deleted content
+    RetentionPolicy on_disk = {};
   };
   // The store's state up to `applied` survives a crash: the log may be compacted up to it.
   void flushed(Now now, RaftIndex applied, const Keep& keep, Outputs& out);
   // Takes one step towards removing all entries up to `index` from the log on disk. The store's state must be durable
-  // up to `index`. Returns true once the last append for this is in `out`; until then, call it again later.
+  // up to `index`. Returns true once the last append for this is in `out`; until then, call it again later. Entries
+  // that are retained for another replica remain until release_retained() drops them.
   [[nodiscard]] bool trim_log(Now now, RaftIndex index, const Keep& keep, Outputs& out);
+  // Drops the retained entries that no replica needs any more, or that `policy` no longer allows.
+  void release_retained(Now now, const RetentionPolicy& policy, Outputs& out);
+  [[nodiscard]] std::uint64_t retained_bytes() const;
+  [[nodiscard]] RaftIndex dropped_index() const;  // No entry up to this one is retained.
+
+  // Followers that are served from the log on disk. For a backlog that is not in flight, call read_backlog(), carry out
+  // the read if it returns one, and pass the result to send_backlog().
+  [[nodiscard]] bool has_lagging_followers() const;
+  [[nodiscard]] std::vector<Backlog> backlogs(Now now) const;
+  [[nodiscard]] std::optional<LogRead> read_backlog(Now now, ReplicaId follower, Outputs& out);
+  void send_backlog(Now now, const LogReadDone& read, Outputs& out);
+  [[nodiscard]] bool is_far_behind() const;  // It follows, and lacks more committed entries than one message brings.
 
   [[nodiscard]] bool leads() const;               // is leader and has committed an entry of its own term
   [[nodiscard]] bool reads_fresh(Now now) const;  // no newer leader can have committed anything (R5)

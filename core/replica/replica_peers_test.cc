@@ -224,7 +224,7 @@ RaftIndex dropped_below(const TestDisk& disk) {
   return below;
 }
 
-TEST_F(ThreeVoters, the_log_is_kept_back_for_a_stream_and_else_by_its_bytes) {
+TEST_F(ThreeVoters, the_log_in_memory_is_bounded_in_entries_and_in_bytes) {
   limits_.log_trailing_entries = 4;
   pass(1'500);
   const std::uint64_t first = leader();
@@ -244,15 +244,10 @@ TEST_F(ThreeVoters, the_log_is_kept_back_for_a_stream_and_else_by_its_bytes) {
     return dropped_below(members_[first].disk);
   };
   write(40);
-  const RaftIndex held(5);
-  EXPECT_EQ(flush({held, 1 << 20}), RaftIndex());  // a stream wants all from 6 on: nothing is compacted
-  write(20);
-  EXPECT_EQ(flush({held, 1 << 20}), RaftIndex());
-  write(20);
-  const RaftIndex trailing = flush({RaftIndex(), 1 << 20});  // nobody does: the last four
+  const RaftIndex trailing = flush({1 << 20});  // the last four
   EXPECT_EQ(trailing.value(), index.value() - 1 - 4 + 1);
   write(20);
-  const RaftIndex by_bytes = flush({RaftIndex(), 250});  // two entries are 200 bytes
+  const RaftIndex by_bytes = flush({250});  // two entries are 200 bytes
   EXPECT_EQ(by_bytes.value(), index.value() - 1 - 2 + 1);
 }
 

@@ -112,7 +112,7 @@ void SnapshotSink::chunk(Now now, NodeId from, peer::SnapshotChunk& chunk, Rando
   }
   // The source's scan has skipped the shard's numbers. Another attempt would only repeat that.
   const bool lacks_numbers = chunk.last() && !applied;
-  if (lacks_numbers || (verify_ && !verify_(chunk))) {
+  if (lacks_numbers || (verify_ && !verify_(now, from, chunk))) {
     out.push_back(Note{NoteKind::CopyRejected, shard, {}, from.value(), 0});
     send_done(from, shard, stream->drawn, true, out);
     return give_up(shard, *stream, out);

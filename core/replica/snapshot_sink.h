@@ -28,7 +28,7 @@ class SnapshotSink {
  public:
   // Sees each part of a stream once and in order; part 0 begins a new attempt. If it returns false, the stream is
   // abandoned and its source is notified.
-  using Verify = std::function<bool(const peer::SnapshotChunk&)>;
+  using Verify = std::function<bool(Now, NodeId source, const peer::SnapshotChunk&)>;
   // `limits` outlive it.
   explicit SnapshotSink(const Limits& limits, Verify verify = nullptr) : limits_(limits), verify_(std::move(verify)) {}
 

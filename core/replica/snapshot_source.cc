@@ -33,7 +33,6 @@ void SnapshotSource::pull(Now now, NodeId from, const peer::SnapshotPull& pull, 
   auto found = streams_.find({from, shard});
   if (pull.done()) {
     const bool is_it = found != streams_.end() && found->second.drawn == pull.stream();
-    if (is_it) served_[shard] = {found->second.index, now.mono + (now.mono - found->second.opened_at)};
     if (is_it) close(found, NoteKind::SnapshotServed, out);
     return read_some(now, out);
   }
@@ -58,8 +57,6 @@ void SnapshotSource::pull(Now now, NodeId from, const peer::SnapshotPull& pull, 
     Stream stream;
     stream.local = last_stream;
     stream.drawn = pull.stream();
-    stream.index = RaftIndex(pull.index());
-    stream.opened_at = now.mono;
     out.push_back(StreamOpen{stream.local});
     found = streams_.emplace(std::pair(from, shard), std::move(stream)).first;
   }
@@ -99,7 +96,7 @@ void SnapshotSource::read_some(Now now, chasqui::Outputs& out) {
     range.end = keys::shard_end(shard);
     range.rows_max = limits_.stream_part_bytes / 16;
     range.bytes_max = limits_.stream_part_bytes;
-    out.push_back(StreamRead{stream.local, std::move(range)});
+    out.push_back(StreamRead{stream.local, std::move(range), true});
     // Counted now, as a full part: the next may be read meanwhile, but not more than the rate allows.
     const std::uint64_t rate = std::max<std::uint64_t>(limits_.stream_bytes_per_s, 1);
     const Duration takes{static_cast<std::int64_t>(limits_.stream_part_bytes * 1'000'000 / rate * 1'000)};
@@ -120,6 +117,7 @@ void SnapshotSource::rows_read(Now now, StreamRowsRead& read, chasqui::Outputs& 
   chunk->set_shard(static_cast<std::uint32_t>(where.second.value()));
   chunk->set_stream(stream.drawn);
   chunk->set_part(stream.part);
+  chunk->set_remaining_bytes(read.remaining_bytes);
   chunk->set_last(!read.result.more);
   chunk->set_upto(read.result.rows.empty() ? stream.after : read.result.rows.back().key);
   for (Row& row : read.result.rows) {
@@ -162,22 +160,8 @@ MonoTime SnapshotSource::next_deadline() const {
   return next;
 }
 
-RaftIndex SnapshotSource::holds(ShardId shard) const {
-  RaftIndex lowest;
-  for (const auto& [where, stream] : streams_) {
-    if (where.second == shard && (!lowest || stream.index < lowest)) lowest = stream.index;
-  }
-  return lowest;
-}
-
-RaftIndex SnapshotSource::holds_for_served(ShardId shard, MonoTime now) const {
-  const auto served = served_.find(shard);
-  return served != served_.end() && now < served->second.second ? served->second.first : RaftIndex();
-}
-
 void SnapshotSource::lose(ShardId shard, chasqui::Outputs& out) {
   for (auto it = streams_.begin(); it != streams_.end();) {
-    if (it->first.second == shard) CHASQUI_MARK("stream_loses_its_log");
     it = it->first.second == shard ? close(it, NoteKind::SnapshotLost, out) : std::next(it);
   }
 }
@@ -193,7 +177,7 @@ void SnapshotSource::check_invariants() const {
   for (const auto& [where, stream] : streams_) {
     CHASQUI_ASSERT(!stream.wanted || !stream.reading, "one part is asked for at a time");
     CHASQUI_ASSERT(!stream.wanted || sent_any_, "a part waits only for the time of earlier ones");
-    CHASQUI_ASSERT(stream.local != StreamId() && stream.index, "a stream has a number, and a descriptor");
+    CHASQUI_ASSERT(stream.local != StreamId(), "a stream has a number");
   }
 }
 

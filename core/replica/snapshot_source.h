@@ -1,9 +1,9 @@
 // A node's side of the streams that others pull: which snapshots of the store it keeps, how fast it reads them.
 //
 // A stream is (node, shard); it is answered part by part from one snapshot, which is closed when the other side is
-// done, when nothing was pulled for stream_idle_ms, or when the shard loses it (the log kept back for it grew too
-// large). A part may be pulled again: whoever lost a link goes on at the last key it got.
-// Bounded: streams_out_max streams, one read of each under way, stream_bytes_per_s over all.
+// done, when nothing was pulled for stream_idle_ms, or when the replica here can no longer be read. A part may be
+// pulled again: whoever lost a link goes on at the last key it got. Bounded: streams_out_max streams, one read of each
+// under way, stream_bytes_per_s over all.
 #pragma once
 
 #include <cstdint>
@@ -31,10 +31,6 @@ class SnapshotSource {
   void tick(Now now, chasqui::Outputs& out);
   [[nodiscard]] MonoTime next_deadline() const;
 
-  // The lowest index above which the shard's log is wanted by who pulls; 0: by nobody.
-  [[nodiscard]] RaftIndex holds(ShardId shard) const;
-  // Likewise by who has all of the state, and takes what was logged meanwhile: for as long again as the stream took.
-  [[nodiscard]] RaftIndex holds_for_served(ShardId shard, MonoTime now) const;
   void lose(ShardId shard, chasqui::Outputs& out);
   [[nodiscard]] bool empty() const { return streams_.empty(); }
   void check_invariants() const;
@@ -43,14 +39,12 @@ class SnapshotSource {
   struct Stream {
     StreamId local;           // names the snapshot to this node's store
     std::uint64_t drawn = 0;  // the puller's random name for this attempt
-    RaftIndex index;          // of the descriptor: the log above it is kept for the puller
     std::uint32_t part = 0;   // the number of the part asked for last, from 0
     std::string after;        // that part begins above this key; empty: at the start
     bool wanted = false;      // a part is asked for, and waits for its turn
     bool reading = false;     // and is being read
     std::uint64_t parts = 0;  // sent so far, repeats included
-    MonoTime opened_at;
-    MonoTime pulled_at;  // the last pull; closed stream_idle_ms after it
+    MonoTime pulled_at;       // the last pull; closed stream_idle_ms after it
   };
   using Streams = std::map<std::pair<NodeId, ShardId>, Stream>;
 
@@ -60,9 +54,8 @@ class SnapshotSource {
 
   const Limits& limits_;
   Streams streams_;
-  std::map<ShardId, std::pair<RaftIndex, MonoTime>> served_;  // the last stream's index, held until then
-  MonoTime free_at_;                                          // no read before this, to keep stream_bytes_per_s
-  bool sent_any_ = false;                                     // free_at_ is set
+  MonoTime free_at_;       // no read before this, to keep stream_bytes_per_s
+  bool sent_any_ = false;  // free_at_ is set
 };
 
 }  // namespace chasqui::replica

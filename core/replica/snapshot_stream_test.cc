@@ -65,7 +65,7 @@ TEST_F(Streams, begin_anew_when_the_source_has_let_go) {
   chasqui::Outputs out;
   source_.lose(shard_, out);
   carry_out(1, out);
-  EXPECT_FALSE(source_.holds(shard_));
+  EXPECT_TRUE(source_.empty());
   set_applied(40);
   pass(2'000);
   run();
@@ -201,15 +201,6 @@ TEST_F(Streams, whose_source_is_dead_are_given_up_at_once_and_whose_link_is_down
     sink_.drop(shard_);
     for (int i = 0; i < 31; ++i) pass(1'000);  // the source lets go, too
   }
-}
-
-TEST_F(Streams, keep_the_log_back_from_the_descriptor_on) {
-  install(20);
-  EXPECT_FALSE(source_.holds(shard_));
-  run(4);
-  EXPECT_EQ(source_.holds(shard_), RaftIndex(20));
-  run();
-  EXPECT_FALSE(source_.holds(shard_));
 }
 
 TEST_F(Streams, are_few_at_once_and_the_others_wait) {

@@ -1,7 +1,10 @@
 // What a log on disk holds after an append: for worlds that keep it in memory.
 #pragma once
 
+#include <vector>
+
 #include "core/base/check.h"
+#include "core/io.h"
 #include "core/log_image.h"
 
 namespace chasqui::testing {
@@ -21,10 +24,24 @@ inline void apply_append(const LogAppend& append, ReplicaImage& image) {
     image.entries.resize(append.first_index.value() - image.first_index.value());
     image.entries.insert(image.entries.end(), append.entries.begin(), append.entries.end());
   }
+  if (append.retained) image.retained = *append.retained;
   while (append.drop_below > image.first_index && !image.entries.empty()) {
     image.entries.erase(image.entries.begin());
     image.first_index = image.first_index.next();
   }
+}
+
+inline std::vector<LogEntry> read_entries(const ReplicaImage& image, const LogRead& read) {
+  std::vector<LogEntry> entries;
+  if (read.first < image.first_index) return entries;
+  std::uint64_t bytes = 0;
+  for (RaftIndex index = read.first; index <= read.last && bytes < read.bytes_max; index = index.next()) {
+    const std::uint64_t place = index.value() - image.first_index.value();
+    if (place >= image.entries.size()) break;
+    const LogEntry& entry = entries.emplace_back(image.entries[place]);
+    bytes += entry.payload ? entry.payload->size() : 0;
+  }
+  return entries;
 }
 
 }  // namespace chasqui::testing

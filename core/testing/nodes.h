@@ -67,6 +67,7 @@ class Nodes {
   void restart(std::size_t node);
   // The policy applies from a node's next start.
   void set_account_policy(const AccountPolicy& policy) { config_.accounts = policy; }
+  void set_disk_bytes(std::uint64_t bytes) { config_.disk_bytes = bytes; }  // likewise
   // With a program that applies up to that feature level. False: the node's store refuses it, and it stays down.
   [[nodiscard]] bool restart_as(std::size_t node, std::uint32_t level);
   // Its process dies, and its disk with it. restart() gives it an empty one, with which the others know it only once an

@@ -126,7 +126,13 @@ void Nodes::carry_out_stream(Machine& machine, Output& output) {
   } else if (const auto* read = std::get_if<StreamRead>(&output)) {
     MemStore rows;
     rows.set_rows(machine.frozen.at(read->stream));
-    machine.inputs.push_back(StreamRowsRead{read->stream, rows.read(read->range)});
+    StreamRowsRead done{read->stream, rows.read(read->range)};
+    if (done.result.more)
+      done.remaining_bytes =
+          rows.read({done.result.rows.back().key, read->range.end, UINT64_MAX, UINT64_MAX}).rows.size();
+    machine.inputs.push_back(std::move(done));
+  } else if (const auto* entries = std::get_if<LogRead>(&output)) {
+    machine.inputs.push_back(LogReadDone{*entries, read_entries(machine.log[entries->shard], *entries)});
   } else if (auto* write = std::get_if<StreamWrite>(&output)) {
     std::vector<Row>& staged = machine.staged[write->stream];
     for (Row& row : write->rows) staged.push_back(std::move(row));

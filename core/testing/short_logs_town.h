@@ -14,6 +14,7 @@ namespace chasqui::testing {
 inline Limits short_logs() {
   Limits limits;
   limits.log_trailing_entries = 2;
+  limits.log_retention_ms = 0;
   limits.stream_part_bytes = 600;
   limits.overlay_write_ms = 0;  // rows are compared, and one is spoiled, where they are stored
   limits.overlay_bytes_max = 0;
@@ -21,7 +22,8 @@ inline Limits short_logs() {
 }
 
 struct ShortLogsTown {
-  Nodes world{3, {2}, short_logs()};
+  Limits limits = short_logs();
+  Nodes world{3, {2}, limits};
   Login ana = world.provision("ana", 1);
   Login beto = world.provision("beto", 2);
   ConversationId both = ConversationId::direct(ana.user, beto.user);

@@ -25,7 +25,7 @@ bool is_unreadable_file(const absl::Status& status) {
 }
 
 absl::StatusOr<format::ShardManifest> scan_shard(const storage::RocksStore& store, ShardId shard, const RowSink& sink) {
-  const auto snapshot = store.snapshot();
+  const auto snapshot = store.snapshot_for_scans();
   const std::string local = keys::ingested(shard);
   shard::StateVerifier verifier;
   RangeRead range{keys::shard_begin(shard), keys::shard_end(shard), 10'000, 256 << 10};

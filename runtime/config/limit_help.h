@@ -348,9 +348,13 @@ constexpr Help moves_node_max{
     "shards", "Concurrent replica moves to one node, and concurrent moves away from it. Further moves wait."};
 constexpr Help gone_after_ms{
     "ms", "Failure timeout: time that a node may be unreachable before its shards are re-replicated to other nodes."};
-constexpr Help log_tails_bytes_max{"bytes",
-                                   "Raft log that a node keeps in memory for followers. Above it, each shard keeps "
-                                   "only its share, and snapshot transfers that hold back the log are aborted."};
+constexpr Help log_tails_bytes_max{
+    "bytes", "Raft log that a node keeps in memory for followers. Above it, each shard keeps only its share."};
+constexpr Help log_retention_ms{"ms",
+                                "Longest absence after which a replica still catches up from the log on disk, instead "
+                                "of copying its shard. Values above three days count as three days."};
+constexpr Help log_retention_disk_percent{
+    "%", "Share of the disk that a process may use for the log that absent replicas and running copies need."};
 constexpr Help scrub_interval_ms{
     "ms", "Time from the end of one background scrub of a shard or disk to the start of the next."};
 constexpr Help scrub_bytes_per_s{"bytes per s",

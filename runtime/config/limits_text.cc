@@ -43,7 +43,8 @@ constexpr auto limit_topics = std::to_array<LimitTopic>({
     {"Accounts and logins", "devices_ device_name_ handle_ password_ registration_ login_ sso_ signup_"},
     {"Spam and abuse", "lookup_ trusted_ group_create_ first_message_ add_user_ report_"},
     {"Connections and the API", "connection_ hello_per_ hello_burst tls_ ping_ idle_ drain_ api_ scim_ polls_"},
-    {"Cluster and storage", "election_ heartbeat_ gone_ moves_ stream_bytes_ scrub_ purge_ overlay_bytes_"},
+    {"Cluster and storage",
+     "election_ heartbeat_ gone_ moves_ stream_bytes_ scrub_ purge_ overlay_bytes_ log_retention_"},
 });
 
 const LimitTopic* topic_of(const LimitRow& row) {

@@ -86,6 +86,7 @@ void StoreMaintenance::stop() {
   if (std::exchange(is_started_, false))
     storage::write_file(store_.directory(), maintenance_file, serialize()).IgnoreError();
   worker_.stop();
+  log_compactor_.stop();
 }
 
 std::string StoreMaintenance::serialize() {
@@ -181,13 +182,31 @@ void StoreMaintenance::logs_trimmed(const LogsTrimmed& trimmed) {
                ? status
                : absl::UnavailableError("the log of a shard could not be trimmed; the purge will be repeated");
   };
-  run(job, [this](const absl::Status& status) {
+  run(job, [this, trimmed](const absl::Status& status) {
     const std::int64_t began_ms = std::exchange(purge_began_ms_, 0);
     if (absl::IsDataLoss(status)) owner_.input(DiskChecked{.is_store_damaged = true});
     if (!status.ok()) return;
     record_.set_purged_ms(began_ms);
     record_.set_checked_ms(now().wall.ms);
-    logging::log(logging::Level::Info, "deleted content was purged from the store", {{"store", store_.directory()}});
+    logging::log(logging::Level::Info,
+                 trimmed.has_retained
+                     ? "deleted content was purged from the store, except from the log that another replica lacks"
+                     : "deleted content was purged from the store",
+                 {{"store", store_.directory()}});
+  });
+}
+
+// If one is waiting already, it covers this request too. After a failure, the next purge does the work.
+void StoreMaintenance::compact_log() {
+  if (node_.watch(now()).is_store_damaged) return;
+  (void)log_compactor_.submit([this] {
+    const absl::Status status = storage::purge_dropped_entries(store_.rocks(), throttle_.cancelled());
+    if (status.ok()) {
+      logging::log(logging::Level::Info, "freed the disk space of dropped log entries",
+                   {{"store", store_.directory()}});
+    } else if (!absl::IsCancelled(status)) {
+      logging::log(logging::Level::Warn, "store maintenance did not finish", {{"reason", std_view(status.message())}});
+    }
   });
 }
 

@@ -47,6 +47,7 @@ class StoreMaintenance {
 
   void check(bool is_requested);
   void logs_trimmed(const LogsTrimmed& trimmed);
+  void compact_log();
   void end_quarantine(bool may_erase);
 
   [[nodiscard]] const state::Maintenance& record() const { return record_; }
@@ -73,6 +74,7 @@ class StoreMaintenance {
   IoThrottle throttle_;
   Worker worker_{1, 8};
   Worker writer_{1, 8};
+  Worker log_compactor_{1, 1};  // It frees disk space, so it must not wait for a purge.
 };
 
 }  // namespace chasqui

@@ -33,7 +33,7 @@ void FileKeeper::sweep(const ErasurePermit& permit) {
   });
   if (is_stopping_) return;
   std::vector<media::ReadRows> stores;
-  for (std::size_t node = 0; node < rows_.nodes(); ++node) stores.push_back(rows_.snapshot(node));
+  for (std::size_t node = 0; node < rows_.nodes(); ++node) stores.emplace_back(rows_.snapshot(node));
   // Neither list is enough: the map may lack a cell, and a damaged store may hide a shard.
   std::set<ShardId> shards;
   const auto placement = placement_.get();
@@ -105,7 +105,8 @@ std::optional<std::uint64_t> FileKeeper::compare(std::size_t node, ShardId shard
                    {{"file", absl::BytesToHexString(row.hash)}});
     }
   };
-  if (!media::scan_references(shard, rows_.snapshot(node), visit)) {
+  if (const RowScan scan = rows_.snapshot(node); !media::scan_references(shard, scan, visit)) {
+    if (scan.was_replaced(shard)) return std::nullopt;  // The core has the new rows compared.
     logging::log(logging::Level::Error, "the file references of a shard are damaged: run chasqui cluster verify",
                  {{"shard", shard.value()}});
     return std::nullopt;

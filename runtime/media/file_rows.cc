@@ -35,12 +35,13 @@ std::vector<ShardId> FileRows::shards(std::size_t node) const {
   return shards;
 }
 
-media::ReadRows FileRows::snapshot(std::size_t node) const {
-  const storage::RocksStore& store = stores_[node]->store();
-  return [&store, snapshot = store.snapshot()](const RangeRead& range) {
-    absl::StatusOr<RangeResult> rows = store.read_in_bulk(*snapshot, range);
-    return rows.ok() ? std::optional(*std::move(rows)) : std::nullopt;
-  };
+RowScan FileRows::snapshot(std::size_t node) const {
+  return RowScan(stores_[node]->store());
+}
+
+std::optional<RangeResult> RowScan::operator()(const RangeRead& range) const {
+  absl::StatusOr<RangeResult> rows = store_.read_in_bulk(*snapshot_, range);
+  return rows.ok() ? std::optional(*std::move(rows)) : std::nullopt;
 }
 
 // Most have one or none: so first one is read.
@@ -61,7 +62,7 @@ void FileRows::add(const storage::ReadSnapshot& snapshot, std::size_t node, Shar
 std::vector<FileRow> FileRows::including_direct(const std::string& hash) const {
   std::vector<FileRow> rows;
   for (std::size_t node = 0; node < stores_.size(); ++node) {
-    const auto snapshot = stores_[node]->store().snapshot();
+    const auto snapshot = stores_[node]->store().snapshot_of_whole_shards();
     for (const ShardId shard : shards(node)) add(*snapshot, node, shard, hash, rows);
   }
   return rows;
@@ -79,13 +80,13 @@ bool FileRows::is_named(const std::string& hash) const {
 
 bool FileRows::has_row(std::size_t node, ShardId shard, const std::string& hash, RaftIndex stored) const {
   std::vector<FileRow> rows;
-  add(*stores_[node]->store().snapshot(), node, shard, hash, rows);
+  add(*stores_[node]->store().snapshot_of_whole_shards(), node, shard, hash, rows);
   return std::ranges::count(rows, stored, &FileRow::stored) > 0;
 }
 
 bool FileRows::has_direct_row(std::size_t node, ShardId shard, const std::string& hash, const std::string& id) const {
   std::vector<FileRow> rows;
-  add(*stores_[node]->store().snapshot(), node, shard, hash, rows);
+  add(*stores_[node]->store().snapshot_of_whole_shards(), node, shard, hash, rows);
   return std::ranges::count(rows, id, &FileRow::direct_id) > 0;
 }
 

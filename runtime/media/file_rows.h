@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,6 +26,20 @@ struct FileRow {
   std::string direct_id = {};
 };
 
+// A media::ReadRows over a snapshot of a store.
+class RowScan {
+ public:
+  explicit RowScan(const storage::RocksStore& store) : store_(store), snapshot_(store.snapshot_for_scans()) {}
+
+  std::optional<RangeResult> operator()(const RangeRead& range) const;
+  // If so, its reads fail although nothing is damaged.
+  [[nodiscard]] bool was_replaced(ShardId shard) const { return !store_.is_intact(*snapshot_, shard); }
+
+ private:
+  const storage::RocksStore& store_;
+  std::shared_ptr<const storage::ReadSnapshot> snapshot_;
+};
+
 class FileRows {
  public:
   explicit FileRows(std::vector<storage::NodeStore*> stores) : stores_(std::move(stores)) {}
@@ -31,7 +47,7 @@ class FileRows {
   [[nodiscard]] std::size_t nodes() const { return stores_.size(); }
   [[nodiscard]] std::vector<ShardId> shards(std::size_t node) const;  // that can have rows at that node
   // Reads from a snapshot of that node's store, taken now.
-  [[nodiscard]] media::ReadRows snapshot(std::size_t node) const;
+  [[nodiscard]] RowScan snapshot(std::size_t node) const;
   // All that need this file on the disk or among the moved objects, at all nodes.
   [[nodiscard]] std::vector<FileRow> of(const std::string& hash) const;
   [[nodiscard]] std::vector<FileRow> including_direct(const std::string& hash) const;

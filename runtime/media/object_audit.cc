@@ -67,7 +67,7 @@ absl::Status ObjectAudit::check_file(const std::string& hash, const PayForBytes&
 
 // The rows are in the order of their hashes, so a large shard is divided by the hashes' first digits.
 absl::Status ObjectAudit::check_shard(std::size_t node, ShardId shard, const PayForBytes& pay) {
-  const media::ReadRows snapshot = rows_.snapshot(node);
+  const RowScan snapshot = rows_.snapshot(node);
   std::size_t count = 0;
   // The scrub reports a damaged replica, whose rows are no evidence against the bucket.
   if (!media::scan_references(shard, snapshot, [&count](const media::Reference&) { ++count; })) return absl::OkStatus();
@@ -84,7 +84,7 @@ absl::Status ObjectAudit::check_shard(std::size_t node, ShardId shard, const Pay
     if (auto object = object_for({node, shard, row.hash, row.size_bytes, row.stored, row.direct_id}))
       batch.push_back(*std::move(object));
   };
-  if (!media::scan_references(shard, snapshot, add))
+  if (!media::scan_references(shard, snapshot, add) && !snapshot.was_replaced(shard))
     return absl::InternalError(absl::StrCat("the file references of shard ", shard.value(), " cannot be read"));
   return status.ok() ? check_batch(std::move(batch), hash_digits, pay) : status;
 }

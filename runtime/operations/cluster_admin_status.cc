@@ -6,8 +6,10 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/meta/fatal_pairs.h"
 #include "core/meta/wishes.h"
 #include "net/clock.h"
+#include "runtime/cluster/copy_report.h"
 #include "runtime/cluster/performance_report.h"
 #include "runtime/operations/cluster_admin.h"
 #include "runtime/operations/fault_monitor.h"
@@ -120,6 +122,8 @@ api::ClusterStatus ClusterAdmin::status_of(const ShardSummary& summary) const {
   status.set_store_rebuilding(summary.is_rebuilding);
   status.set_clock_unconfirmed(summary.is_clock_unconfirmed);
   status.set_shards_with_gaps(summary.with_gaps);
+  status.set_fatal_pairs(meta::count_fatal_pairs(*placement));
+  describe_copies(owner_.linked_reports(), status);
 
   StatusWarnings warnings = owner_.warnings();
   add_cells(status, warnings);

@@ -21,7 +21,8 @@ namespace {
 constexpr std::pair<std::string_view, const char*> public_status_members[] = {
     {"",
      "processes moving map_at feature_level awaits_upgrade places shards without_leader held_here incomplete "
-     "store_damaged store_rebuilding clock_unconfirmed shards_with_gaps backup warnings cells"},
+     "store_damaged store_rebuilding clock_unconfirmed shards_with_gaps backup warnings cells copies fatal_pairs"},
+    {"/copies", "shard process source bytes percent remaining_s restarts"},
     {"/processes", "process state standing leads holds awaits_repair version commit zone region degraded activity"},
     {"/processes/activity", "messages_per_second stage_ms"},
     {"/processes/activity/stage_ms", "queue disk_sync replication apply delivery"},

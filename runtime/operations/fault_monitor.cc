@@ -16,6 +16,7 @@
 #include "core/shard/jobs.h"
 #include "core/shard/records.h"
 #include "net/clock.h"
+#include "runtime/cluster/copy_report.h"
 #include "runtime/config/limits_text.h"
 
 namespace chasqui {
@@ -95,6 +96,7 @@ struct FaultMonitor::Findings {
   std::map<UserId, LimitId> floods;
   ReportedFaults::Disk disk = ReportedFaults::HAS_SPACE;
   std::set<UserId> stuck_webhooks;
+  std::vector<ShardCopy> copies;
 };
 
 void FaultMonitor::look() {
@@ -107,7 +109,9 @@ void FaultMonitor::look() {
     for (const ShardId id : placement->shards_at(reactor.node_id())) {
       if (scans_webhooks && reactor.standing(id).leader == reactor.node_id()) led.push_back(id);
     }
-    findings->is_clock_unconfirmed |= !reactor.watch().permit.is_clock_confirmed;
+    const NodeWatch watch = reactor.watch();
+    findings->is_clock_unconfirmed |= !watch.permit.is_clock_confirmed;
+    findings->copies.insert(findings->copies.end(), watch.copies.begin(), watch.copies.end());
     for (const FloodMeter::Flood& flood : reactor.flood_meter().floods(mono_now())) findings->floods.insert(flood);
   };
   nodes_.at_each(visit, [this, findings] {
@@ -146,6 +150,7 @@ void FaultMonitor::publish(const Findings& findings) {
     flood.set_user(user.value());
     flood.set_limit(std::string(limit_rows()[static_cast<std::size_t>(limit)].name));
   }
+  for (const ShardCopy& copy : findings.copies) *current.add_copies() = report_copy(copy);
   stuck_webhooks_ = findings.stuck_webhooks;
   flooding_users_ = findings.floods.size();
   if (current.SerializeAsString() == faults_.SerializeAsString()) return;

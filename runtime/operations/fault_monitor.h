@@ -1,5 +1,5 @@
 // Looks for faults that only this process can see, so that its node report makes them known to every node: a full disk,
-// a wrong clock, stuck webhooks and flooding users.
+// a wrong clock, stuck webhooks, flooding users and unfinished copies of shards.
 //
 // It looks every five seconds, and reads the disk on a thread of its own. Call it on the first node's thread.
 #pragma once

@@ -33,11 +33,17 @@ absl::Status clone_store(const std::string& from, const std::string& to) {
     for (const char* name : {"/FORMAT", "/TAIL.0", "/TAIL.1"}) {
       if (fs::exists(from + name)) fs::copy_file(from + name, to + name);
     }
-    std::error_code missing;  // opening the clone reports that
-    for (const fs::directory_entry& file : fs::directory_iterator(from + "/db", missing)) {
-      const auto mode =
-          file.path().extension() == ".sst" ? fs::copy_options::create_hard_links : fs::copy_options::none;
-      fs::copy(file, fs::path(to) / "db" / file.path().filename(), mode);
+    const bool is_installing = fs::exists(from + "/staging/" + storage::staging_intent_file);
+    for (const std::string folder : {"/db", "/staging"}) {
+      if (folder == "/staging" && !is_installing) continue;
+      fs::create_directories(to + folder);
+      std::error_code missing;  // opening the clone reports that
+      for (const fs::directory_entry& file : fs::directory_iterator(from + folder, missing)) {
+        if (file.is_directory() || file.path().extension() == ".link") continue;
+        const auto mode =
+            file.path().extension() == ".sst" ? fs::copy_options::create_hard_links : fs::copy_options::none;
+        fs::copy(file, fs::path(to + folder) / file.path().filename(), mode);
+      }
     }
   } catch (const fs::filesystem_error& error) {
     return absl::UnavailableError(absl::StrCat("cannot create ", to, ": ", error.code().message(),

@@ -77,10 +77,11 @@ void ProcessNodes::make_reactors() {
   ReactorOwner& owner = *this;
   std::vector<Reactor*> all;
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
-    reactors_.push_back(std::make_unique<Reactor>(config,
-                                                  NodeSeat{place, plan_.nodes[place], plan_.members, memory_->map(),
-                                                           is_first_start_, descriptors_, plan_.region_names, maps_},
-                                                  *stores_[place], files_, tls_, owner, failed_));
+    reactors_.push_back(
+        std::make_unique<Reactor>(config,
+                                  NodeSeat{place, plan_.nodes[place], plan_.members, memory_->map(), is_first_start_,
+                                           descriptors_, plan_.region_names, maps_, plan_.nodes.size()},
+                                  *stores_[place], files_, tls_, owner, failed_));
     all.push_back(reactors_.back().get());
   }
   for (Reactor* reactor : all) reactor->set_siblings(all, !is_static);
@@ -189,12 +190,10 @@ bool ProcessNodes::refuse_older(std::size_t place, const RefuseOlder& refuse) {
     }
     return false;
   }
-  storage::Format format = stores_[place]->format();
-  if (format.version >= refuse.level) {
+  if (stores_[place]->format().version >= refuse.level) {
     return true;
   }
-  format.version = refuse.level;
-  if (const absl::Status status = stores_[place]->write_format(format); !status.ok()) {
+  if (const absl::Status status = stores_[place]->raise_format_version(refuse.level); !status.ok()) {
     logging::log(Level::Error, "the feature level cannot be raised until this node is restarted",
                  {{"reason", std_view(status.message())}});
     return false;

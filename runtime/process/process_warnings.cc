@@ -13,6 +13,7 @@
 #include "runtime/base/logging.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/cluster/bucket_warnings.h"
+#include "runtime/cluster/copy_report.h"
 #include "runtime/cluster/own_report.h"
 #include "runtime/process/process_nodes.h"
 
@@ -115,6 +116,7 @@ StatusWarnings ProcessNodes::warnings() const {
   }
   add_performance_warnings(of_linked, all);
   add_link_warnings(of_linked, all);
+  add_copy_warnings(of_linked, all);
   add_certificate_warnings(reports, now().wall, all);
   add_bucket_warnings(reports, all);
   add_setting_warnings(reports, plan_.process, all);

@@ -39,7 +39,7 @@ Seed new_seed() {
   return seed;
 }
 
-NodeConfig node_config(const Config& config, const NodeSeat& seat, const storage::NodeStore& store) {
+NodeConfig node_config(const Config& config, const NodeSeat& seat, storage::NodeStore& store) {
   NodeConfig node;
   node.node = seat.node;
   node.members = seat.members;
@@ -54,6 +54,7 @@ NodeConfig node_config(const Config& config, const NodeSeat& seat, const storage
   node.clock = saved_clock(store);
   node.repairs = config.auto_repair;
   node.is_new_store = seat.is_new_store;
+  node.disk_bytes = store.disk().disk_bytes() / seat.threads;
   node.accounts = account_policy(config);
   node.is_archived = !config.backup_destination.empty();
   if (node.is_archived) node.data = DataState::Checking;
@@ -230,6 +231,7 @@ void Reactor::turn() {
       time = now();
     }
     if (i + 1 < inputs_.size()) batch_with_next(inputs_[i], inputs_[i + 1]);
+    if (const auto* frame = std::get_if<PeerFrame>(&inputs_[i])) peer_received_bytes_ += frame->bytes.size();
     node_.step(time, std::move(inputs_[i]), outputs_);
     steps_++;
     carry_out(time);  // may answer an HTTP call, which may bring the next one: the vector may grow
@@ -294,6 +296,8 @@ void Reactor::carry_out(Now now) {
             [this](StreamWrite& write) { stream_files_.carry_out(write); },
             [this](StreamIngest& ingest) { stream_files_.carry_out(ingest); },
             [this](const StreamClose& close) { stream_files_.carry_out(close); },
+            [this](const LogRead& read) { stream_files_.carry_out(read); },
+            [this](CompactLog) { maintenance_.compact_log(); },
             [this](FlushStore) { stream_files_.flush_store(); },
             [this](CheckDisk) { maintenance_.check(true); },
             [this](const LogsTrimmed& trimmed) { maintenance_.logs_trimmed(trimmed); },
@@ -329,6 +333,7 @@ void Reactor::hand_over_appends() {
   for (const LogAppend& append : appends_) {
     bytes += LogThread::bytes_of(append);
     log_entries_ += append.entries.size();
+    for (const LogEntry& entry : append.entries) log_payload_bytes_ += entry.payload ? entry.payload->size() : 0;
   }
   const std::uint64_t appends_handed_over = appends_.size();
   log_thread_.submit(std::exchange(appends_, {}));

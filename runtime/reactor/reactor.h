@@ -59,6 +59,7 @@ struct NodeSeat {
   std::shared_ptr<DescriptorBudget> descriptors;   // shared by all reactors
   std::vector<std::string> region_names = {};      // as NodeConfig has them
   std::shared_ptr<meta::MapCache> maps = nullptr;  // shared by all reactors
+  std::size_t threads = 1;                         // the reactors of the process, which share its disk
 };
 
 // What the reactors of a process have in common (process_nodes.h). From the first one's thread, but where it says any.
@@ -246,6 +247,8 @@ class Reactor final : public ServerOwner, public AdminOwner {
   Pressure pressure_;
   std::uint64_t steps_ = 0;
   std::uint64_t log_entries_ = 0;  // appended since the start, as a leader or a follower
+  std::uint64_t log_payload_bytes_ = 0;
+  std::uint64_t peer_received_bytes_ = 0;
   MonoTime started_;
   bool is_ready_ = false;
   bool is_stopping_ = false;

@@ -143,6 +143,7 @@ void Reactor::add_watch(boost::json::object& stats) {
   const NodeWatch watch = node_.watch(now());
   stats["shards_without_leader"] = watch.shards_without_leader;
   stats["replicas_behind"] = watch.replicas_behind;
+  stats["log_retained_bytes"] = watch.retained_log_bytes;
   stats["scrubbed_bytes"] = watch.scrubbed_bytes;
   stats["shards_unverified"] = watch.shards_unverified;
   stats["shards_with_gaps"] = watch.shards_with_gaps;
@@ -186,6 +187,8 @@ boost::json::object Reactor::stats() {
   stats["sockets_without_session"] = server_.sockets_without_session();
   stats["steps"] = steps_;
   stats["log_entries"] = log_entries_;
+  stats["log_payload_bytes"] = log_payload_bytes_;
+  stats["peer_received_bytes"] = peer_received_bytes_;
   stats["rows_written"] = store_.store().rows_written();
   stats["row_lookups"] = store_.store().row_lookups();
   stats["memory_bytes"] = node_.memory_bytes();

@@ -1,6 +1,7 @@
 #include "runtime/reactor/stream_files.h"
 #include "core/base/text.h"
 #include "runtime/base/logging.h"
+#include "storage/export.h"
 
 #include <utility>
 
@@ -27,7 +28,7 @@ void StreamFiles::submit(Worker& worker, std::function<void()> job) {
 }
 
 void StreamFiles::carry_out(const StreamOpen& open) {
-  snapshots_[open.stream.value()] = store_.store().snapshot();
+  snapshots_[open.stream.value()] = store_.store().snapshot_for_scans();
 }
 
 void StreamFiles::carry_out(StreamRead& read) {
@@ -37,10 +38,27 @@ void StreamFiles::carry_out(StreamRead& read) {
   }
   submit(reader_, [this, snapshot = snapshot->second, read = std::move(read)] {
     absl::StatusOr<RangeResult> rows = store_.store().read_in_bulk(*snapshot, read.range);
-    if (rows.ok()) return done_(StreamRowsRead{read.stream, *std::move(rows)});
+    if (rows.ok()) {
+      const bool has_rest = read.estimates_rest && rows->more && !rows->rows.empty();
+      const std::uint64_t rest = has_rest ? store_.store().approximate_bytes(rows->rows.back().key, read.range.end) : 0;
+      return done_(StreamRowsRead{read.stream, *std::move(rows), false, rest});
+    }
+    if (absl::IsUnavailable(rows.status())) return;  // The core has closed the stream, and replaces the shard.
     if (!absl::IsDataLoss(rows.status())) store_.fail(rows.status());
     logging::log(logging::Level::Error, "the store is damaged", {{"reason", std_view(rows.status().message())}});
     done_(StreamRowsRead{read.stream, {}, true});
+  });
+}
+
+void StreamFiles::carry_out(const LogRead& read) {
+  submit(reader_, [this, read] {
+    auto slice = storage::read_log_slice(store_.rocks(), read.shard, read.first, read.last, read.bytes_max);
+    if (!slice.ok()) {
+      logging::log(logging::Level::Error, "cannot read the log for another replica, which will copy the shard instead",
+                   {{"shard", read.shard.value()}, {"reason", std_view(slice.status().message())}});
+    }
+    const bool is_there = slice.ok() && slice->first == read.first;
+    done_(LogReadDone{read, is_there ? std::move(slice->entries) : std::vector<LogEntry>()});
   });
 }
 

@@ -1,4 +1,4 @@
-// A shard's whole state on its way out of the store and into it, beside the reactor.
+// A shard's whole state or old log on its way out of the store, and a state on its way in, beside the reactor.
 //
 // Snapshots are taken on the reactor's thread, when the core asks. One thread reads, another does all else in order,
 // and may wait seconds for a compaction. A snapshot that is kept holds old versions of rows back: the core bounds how
@@ -30,6 +30,7 @@ class StreamFiles {
   void carry_out(StreamWrite& write);
   void carry_out(StreamIngest& ingest);
   void carry_out(const StreamClose& close);
+  void carry_out(const LogRead& read);
   void flush_store();  // so that a stream can take the place of a log
 
  private:

@@ -57,7 +57,7 @@ Level level_of(NoteKind kind) {
     case NoteKind::RepairFinished:
     case NoteKind::ClockUnconfirmed:
     case NoteKind::LimitReached:
-
+    case NoteKind::LogOverBudget:
     case NoteKind::PressureChanged: return Level::Warn;
     case NoteKind::ReplicaDiffers:
     case NoteKind::MalformedEntry:
@@ -173,7 +173,14 @@ void write_line(const Note& note, Level level) {
           {{"limit", limit_rows()[note.a].name},
            {"action",
             "A request was rejected. If the traffic is legitimate, raise this limit in the [limits] section."}});
-
+    case NoteKind::LogOverBudget:
+      return logging::log(level, sentence,
+                          {{"shard", note.shard.value()},
+                           {"dropped_bytes", note.a},
+                           {"budget_bytes", note.b},
+                           {"action",
+                            "A replica that lacks these entries must copy the shard. To keep more of them, free some "
+                            "disk space or raise limits.log_retention_disk_percent."}});
     case NoteKind::RepairStarted: return logging::log(level, sentence, {{"node", note.a}});
     case NoteKind::RepairFinished:
       return logging::log(level, sentence,

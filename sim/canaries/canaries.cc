@@ -586,6 +586,8 @@ constexpr Canary all_canaries[] = {
     {380, "partial_text_repeated", "a part of a streamed answer repeats the text that it extends", {63}, ""},
     {381, "outsider_streams", "a bot streams into a group that it is not a member of", {70}, "scenario", true},
     {645, "first_refusal_believed", "a device takes another cluster's refusal for its logout", {23}, ""},
+    {646, "backlog_not_sent", "a replica that was briefly absent copies its shard", {74}, "cluster"},
+    {647, "copy_loses_its_log", "the log is not kept for a running copy or an absent replica", {74}, "cluster"},
     {560, "stranger_connects", "a node accepts a peer with another identity", {42}, "cluster"},
     {561, "stranger_archives", "a cluster writes to the backup of another one", {42}, "archive"},
     {590, "slow_node_keeps_leading", "a node with a slow disk, CPU or network keeps its shards", {72}, "slow"},

@@ -162,6 +162,7 @@ void SimLog::apply(const LogAppend& append, ReplicaImage& image) {
     if (first < base) image.first_index = append.first_index;
     image.entries.insert(image.entries.end(), append.entries.begin(), append.entries.end());
   }
+  if (append.retained) image.retained = *append.retained;
   const std::uint64_t keep_from = append.drop_below.value();
   if (keep_from > image.first_index.value()) {
     const std::size_t dropped =

@@ -132,7 +132,10 @@ void Healing::installed(Time at, const ReplicaInstalls& fact) {
   if (began == installing_.end()) return;
   const Time waited = quiet_.calm() - began->second;
   installing_.erase(began);
-  check(waited <= install_most + static_cast<Time>(fact.parts) * part_most, at, [&] {
+  const std::uint64_t throttled_ms =
+      1'000 * limits_.streams_out_max * limits_.stream_part_bytes / limits_.stream_bytes_per_s;
+  const Time per_part = std::max(part_most, static_cast<Time>(throttled_ms) * millisecond);
+  check(waited <= install_most + static_cast<Time>(fact.parts) * per_part, at, [&] {
     return absl::StrCat("node ", fact.node, " has waited for the state of shard ", fact.shard.value(), " for ",
                         waited / millisecond, " ms in which nothing hindered anybody");
   });

@@ -210,6 +210,7 @@ struct Item {
   X(unserved_s, 0, "after which a device leaves a node that can do nothing for one that lets it in; 0: it stays")      \
   X(mistype_ppm, 0, "of the logins: first with a wrong password")                                                      \
   X(busy_s, 0, "from the start, in which most logins and some connections are told to come again")                     \
+  X(disk_kb, 0, "of each node, for the budget of the retained log; 0: plenty")                                         \
   X(foreign_ppm, 0, "of the connections: they reach another cluster, which knows no login (world/foreign_server.h)")   \
   X(late_scan_ms, 0, "maximum extra delay of a scan for expired messages or unreferenced files")                       \
   X(api, 0, "1: nodes have single sign-on, and turn on the directory and invitations (sim/world/http_api.h)")          \

@@ -226,11 +226,25 @@ void fall_behind_the_log(Plan& plan) {
   plan.items.push_back({.at = at, .kind = ItemKind::Isolate, .subject = node, .length = length});
 }
 
+// With the default retention, only a new replica copies a shard. In some runs a copy also outlasts the log in memory.
+void limit_log_retention(Plan& plan) {
+  Dice dice(plan.seed, Concern::ClusterPlan, 95);
+  const std::uint64_t choice = dice.roll(0, 9);
+  const bool is_slow = dice.chance(500'000);
+  if (plan.plan_class == PlanClass::Calm) return;
+  if (choice < 5) plan.limits.log_retention_ms = choice < 4 ? 0 : 5'000;
+  if (choice == 0) plan.knobs.disk_kb = 200;
+  if (is_slow && plan.limits.stream_part_bytes <= 8'000) {
+    plan.limits.stream_bytes_per_s = 20 * plan.limits.stream_part_bytes;
+    plan.limits.log_tails_bytes_max = 65'536;
+  }
+}
+
 // Crashes amid what a stream does.
 void aim_at_streams(Plan& plan) {
   Dice dice(plan.seed, Concern::ClusterPlan, 6);
   static constexpr std::array<std::string_view, 6> marks{"state_ingested",   "state_staged",   "stream_goes_on",
-                                                         "install_given_up", "stream_refused", "log_kept_for_stream"};
+                                                         "install_given_up", "stream_refused", "backlog_sent"};
   const bool on = dice.chance(300'000);
   const std::uint64_t count = dice.roll(1, 4);
   if (on && plan.plan_class == PlanClass::Swarm) aim_crashes(plan, dice, marks, count);
@@ -367,6 +381,7 @@ void draw_cluster_faults(Plan& plan, const PlanOverrides& overrides) {
   }
   cut_streams_small(plan);
   fall_behind_the_log(plan);
+  limit_log_retention(plan);
   if (!overrides.points_off) aim_at_streams(plan);
   spoil_stores(plan, !overrides.points_off);
   upgrade(plan);

@@ -136,6 +136,17 @@ class IoWriter {
   void operator()(const RepairRequested& in) { put(in.replacement.store); }
   void operator()(const DiskChecked& in) { put(std::uint64_t{in.is_store_damaged}); }
   void operator()(const TrimLogs&) {}
+  void operator()(const CompactLog&) {}
+  void operator()(const LogRead& out) {
+    put(out.shard.value());
+    put(out.follower.value());
+    put(out.first.value());
+    put(out.last.value());
+  }
+  void operator()(const LogReadDone& in) {
+    (*this)(in.request);
+    put(in.entries.size());
+  }
   void operator()(const ConfirmLeadership&) {}
   void operator()(const ArchiveProgress& in) {
     for (const RaftIndex index : in.archived) put(index.value());

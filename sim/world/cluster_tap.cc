@@ -173,6 +173,7 @@ void ClusterTap::note_out(VirtualNode& node, const Note& note) {
   if (ends || note.kind == NoteKind::SnapshotWanted) {
     return see(ReplicaInstalls{node.index, note.shard, !ends, note.kind == NoteKind::SnapshotTaken ? note.b : 0});
   }
+  if (note.kind == NoteKind::LogOverBudget && plan_.knobs.disk_kb != 0) return see(RetentionLimited{true});
   if (note.kind == NoteKind::NodeDegraded) return see(DegradationNamed{node.index, static_cast<NodeResource>(note.a)});
   if (note.kind == NoteKind::ReplicaMade) return see(ReplicaMade{node.index, note.shard});
   if (note.kind == NoteKind::ReplicaDiffers) return see(ReplicaStopped{node.index, note.shard});

@@ -65,6 +65,7 @@ void Hardware::jump_clock(const VirtualNode& node, const Item& item) const {
   for (const auto& each : world_.nodes) {
     if (plan_.process_of(each->index) != plan_.process_of(node.index)) continue;
     each->wall_offset_ms += item.object == 1 ? -jump : jump;
+    if (jump > 3'600'000) see(RetentionLimited{true});
     if (item.object != 1) each->jumped_ahead_at = now();
   }
 }

@@ -110,6 +110,7 @@ void Nodes::carry_out(VirtualNode& node, LogAppend& append) {
   taps_[node.index].append_out(append, wall_at_start_ms + now() / millisecond, facts);
   see_all(facts);
   world_.cluster_tap.append_out(node, append);
+  if (append.retained && node.node->standing(append.shard).level < levels::retained_logs) see(RetentionLimited{});
   world_.archives.retain(node, append);
   const AppendId id = append.id;
   if (options_.on_cause) node.append_causes[id] = course_.event();
@@ -125,6 +126,9 @@ void Nodes::carry_out(VirtualNode& node, Time at, Read& read) {
   const std::uint64_t token = course_.next_token();
   const std::uint64_t bits = noise(Concern::ReadDelay, node.index, token);
   const Time takes = static_cast<Time>(log_uniform(bits, 20, 5'000)) * microsecond;
+  if (!read.is_prefetch) {
+    for (const RangeRead& range : read.ranges) world_.streams.check_readable(node, range);
+  }
   VirtualNode::PendingRead& pending = node.reads[token];
   pending.asked = std::move(read);
   // Any snapshot from now on will do: the first possible one, or the one when it is served.

@@ -60,6 +60,7 @@ void Nodes::rises(VirtualNode& node) {
   config.shards = {plan_.shards};
   config.limits = plan_.limits;
   config.level = node.level;
+  if (plan_.knobs.disk_kb != 0) config.disk_bytes = plan_.knobs.disk_kb * 1'024;
   join_cluster(node, config);
   config.clock = node.saved_clock;
   world_.repairs.configure(node, config);

@@ -71,7 +71,11 @@ void Retention::logs_trimmed(const VirtualNode& node, const LogsTrimmed& trimmed
     const auto before = std::ranges::find(*applied, log.shard, &StoreFlushed::Shard::shard);
     const bool may_be_another_replica = course_.shape().moved.contains(static_cast<std::uint32_t>(log.shard.value()));
     if (before == applied->end() || before->applied <= RaftIndex(1) || may_be_another_replica) continue;
-    see(DecisionCompared{node.index, log.first_index > before->applied, "keeps applied entries in a trimmed log"});
+    // What is retained for another replica is reported, and removed later.
+    const bool is_retained =
+        trimmed.has_retained && !log.retained.segments.empty() && log.first_index > log.retained.base;
+    see(DecisionCompared{node.index, log.first_index > before->applied || is_retained,
+                         "keeps applied entries in a trimmed log"});
   }
 }
 

@@ -7,9 +7,28 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/testing/log_image.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
+namespace {
+
+bool is_being_replaced(const VirtualNode& node, const RangeRead& range) {
+  return std::ranges::any_of(node.stream_jobs, [&range](const auto& job) {
+    const auto* ingest = std::get_if<StreamIngest>(&job.second);
+    return ingest != nullptr && ingest->begin < range.end && range.begin < ingest->end;
+  });
+}
+
+}  // namespace
+
+// A real store removes the old rows from all of its snapshots (storage/range_removal.h).
+void Streams::check_readable(const VirtualNode& node, const RangeRead& range, StreamId stream) {
+  const auto [first, last] = node.replaced_under.equal_range(stream);
+  const bool was_replaced = std::any_of(first, last, [&range](const auto& one) { return one.second == range.end; });
+  if (was_replaced || is_being_replaced(node, range))
+    see(ContractBroken{node.index, "it reads a shard that is being replaced, or through a stream from before"});
+}
 
 bool Streams::carry_out(VirtualNode& node, Time at, Output& output) {
   if (const auto* open = std::get_if<StreamOpen>(&output)) {
@@ -20,14 +39,19 @@ bool Streams::carry_out(VirtualNode& node, Time at, Output& output) {
     // What is under way is answered all the same.
     node.frozen.erase(close->stream);
     node.staged.erase(close->stream);
+    node.replaced_under.erase(close->stream);
     return true;
   }
-  std::variant<StreamRead, StreamWrite, StreamIngest> job;
+  std::variant<StreamRead, StreamWrite, StreamIngest, LogRead> job;
   if (auto* read = std::get_if<StreamRead>(&output)) {
+    check_readable(node, read->range, read->stream);
     job = std::move(*read);
+  } else if (const auto* entries = std::get_if<LogRead>(&output)) {
+    job = *entries;
   } else if (auto* write = std::get_if<StreamWrite>(&output)) {
     job = std::move(*write);
   } else if (auto* ingest = std::get_if<StreamIngest>(&output)) {
+    for (const auto& [stream, rows] : node.frozen) node.replaced_under.emplace(stream, ingest->end);
     job = std::move(*ingest);
   } else {
     return false;
@@ -47,6 +71,11 @@ void Streams::served(VirtualNode& node, std::uint64_t token) {
   if (found == node.stream_jobs.end()) return;
   auto job = std::move(found->second);
   node.stream_jobs.erase(found);
+  if (const auto* read = std::get_if<LogRead>(&job)) {
+    const ReplicaImage* log = node.log.durable(read->shard);
+    return world_.nodes.feed(node,
+                             LogReadDone{*read, log ? testing::read_entries(*log, *read) : std::vector<LogEntry>()});
+  }
   if (auto* read = std::get_if<StreamRead>(&job)) {
     const auto rows = node.frozen.find(read->stream);
     if (rows == node.frozen.end()) return;

@@ -12,6 +12,7 @@ class Streams : public Part {
  public:
   using Part::Part;
   [[nodiscard]] bool carry_out(VirtualNode& node, Time at, Output& output);  // false: it is about something else
+  void check_readable(const VirtualNode& node, const RangeRead& range, StreamId stream = {});
   void served(VirtualNode& node, std::uint64_t token);
 };
 

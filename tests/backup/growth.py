@@ -189,7 +189,7 @@ class Run:
 
 @scenario
 def growth(site, seed: int = 22):
-    site.shards, site.limits = 16, {"log_trailing_entries": 4}
+    site.shards, site.limits = 16, {"log_trailing_entries": 4, "log_retention_ms": 1}
     os.mkdir("backups")
     site.extra_config = f'[backup]\ndestination = "{site.root}/backups"\n'
     run = Run(site, seed)

@@ -106,7 +106,6 @@ TYPED_TEST(DurableStore, what_is_ingested_takes_the_place_of_all_rows_of_its_ran
   for (const char* key : {"a", "bA", "bZ", "c"}) put(this->maker_.store(), key, "old, on the disk");
   this->maker_.flush();
   for (const char* key : {"a2", "bA", "bB2", "bY", "c2"}) put(this->maker_.store(), key, "old, in memory");
-  const Answer before = this->maker_.ask({everything});
   this->maker_.ingest("b", "c", rows_named("b", 3, "new"), {{"bL", "local"}});
   const Rows wanted{
       {"a", "old, on the disk"}, {"a2", "old, in memory"},  {"bA", "new"},           {"bB", "new"}, {"bC", "new"},
@@ -114,7 +113,6 @@ TYPED_TEST(DurableStore, what_is_ingested_takes_the_place_of_all_rows_of_its_ran
   EXPECT_EQ(rows_of(this->maker_.read(everything)), wanted);
   EXPECT_EQ(this->maker_.store().get("bA"), "new");
   EXPECT_EQ(this->maker_.store().get("bY"), std::nullopt);
-  EXPECT_EQ(rows_of(before()[0]).at("bA"), "old, in memory");  // a read asked before sees what was there then
   put(this->maker_.store(), "bA", "later");
   EXPECT_EQ(this->maker_.store().get("bA"), "later");
 }
@@ -251,6 +249,7 @@ class Both {
     }
     std::vector<Row> all;
     for (const auto& [name, value] : rows) all.push_back({name, value});
+    while (!asked_.empty()) answer();  // The real store would wait for them.
     flush();
     simulated_.ingest(at.begin, at.end, all, {});
     real_.ingest(at.begin, at.end, all, {});

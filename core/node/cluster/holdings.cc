@@ -92,6 +92,7 @@ replica::Replica Holdings::replica_of(ShardId id, ReplicaImage image, RaftIndex 
   if (shards_.is_of_map(id)) config.first_term = RaftTerm(founded);
   config.limits = &config_.limits;
   config.may_quiesce = config_.level >= levels::quiescence;
+  config.reads_log = true;
   config.seed = random_.seed();
   return {config, std::move(image), applied, state_transfer_.origin_of(id)};
 }

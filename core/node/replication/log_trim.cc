@@ -1,9 +1,9 @@
 #include "core/node/replication/log_trim.h"
 
 #include "core/base/check.h"
+#include "core/node/replication/log_keeper.h"
 #include "core/node/replication/proposals.h"
 #include "core/node/replication/rows.h"
-#include "core/node/replication/state_transfer.h"
 #include "core/node/shards.h"
 
 namespace chasqui {
@@ -11,34 +11,48 @@ namespace {
 
 constexpr Duration trim_step_every = milliseconds(100);
 constexpr Duration trim_flush_every = seconds(5);
-constexpr Duration trim_timeout = seconds(60);  // a replica may lack a leader, or be sending or receiving a snapshot
+constexpr Duration trim_timeout = seconds(60);      // a replica may lack a leader, or be receiving a snapshot
+constexpr Duration floor_awaited_for = seconds(1);  // A follower learns with the next heartbeat that nobody lacks them.
 
 }  // namespace
 
 void LogTrim::begin(Now now) {
-  for (const Shard* shard : shards_.held()) targets_[shard->id] = shard->machine.applied_index();
+  for (const Shard* shard : shards_.held()) targets_[shard->id] = {shard->machine.applied_index()};
+  has_retained_ = false;
   due_ = flush_at_ = now.mono;
   timeout_at_ = now.mono + trim_timeout;
+}
+
+bool LogTrim::advance(Now now, Shard& shard, Target& target, Outputs& out) {
+  if (target.retained_at == MonoTime::never()) {
+    replica::Outputs outputs;
+    if (shard.replica.trim_log(now, target.index, keeper_.log_kept(shard), outputs)) {
+      shard.trimmed = target.index;
+      target.retained_at = now.mono + floor_awaited_for;
+    }
+    proposals_.take(shard, outputs, out);
+  } else {
+    keeper_.release(now, shard, out);
+  }
+  last_append_ = proposals_.last_append();
+  shards_.touch(shard.id);
+  if (target.retained_at == MonoTime::never()) return false;
+  if (shard.replica.retained_bytes() == 0 || shard.replica.dropped_index() >= target.index) return true;
+  if (now.mono < target.retained_at) return false;
+  keeper_.count_retained();
+  has_retained_ = true;
+  return true;
 }
 
 void LogTrim::move(Now now, Outputs& out) {
   if (due_ > now.mono) return;
   due_ = now.mono + trim_step_every;
   bool needs_flush = false;
-  for (const auto& [id, index] : std::map(targets_)) {
-    Shard& shard = shards_.at(id);
-    if (shard.flushed < index) {
-      needs_flush = true;
-      continue;
-    }
-    replica::Outputs outputs;
-    if (shard.replica.trim_log(now, index, streams_.log_kept(now, shard), outputs)) {
-      shard.trimmed = index;
-      targets_.erase(id);
-    }
-    proposals_.take(shard, outputs, out);
-    last_append_ = proposals_.last_append();
-    shards_.touch(id);
+  for (auto target = targets_.begin(); target != targets_.end();) {
+    Shard& shard = shards_.at(target->first);
+    const bool is_flushed = shard.flushed >= target->second.index;
+    needs_flush = needs_flush || !is_flushed;
+    target = is_flushed && advance(now, shard, target->second, out) ? targets_.erase(target) : std::next(target);
   }
   if (needs_flush && flush_at_ <= now.mono) {
     flush_at_ = now.mono + trim_flush_every;
@@ -49,15 +63,15 @@ void LogTrim::move(Now now, Outputs& out) {
   if (!is_complete && now.mono < timeout_at_) return;
   targets_.clear();
   due_ = MonoTime::never();
-  out.push_back(LogsTrimmed{is_complete});
+  out.push_back(LogsTrimmed{is_complete, has_retained_});
 }
 
 void LogTrim::check_invariants() const {
   CHASQUI_ASSERT(targets_.empty() || due_ != MonoTime::never(), "a trim continues until it completes or times out");
-  for (const auto& [id, index] : targets_) {
+  for (const auto& [id, target] : targets_) {
     const Shard* shard = shards_.find(id);
     CHASQUI_ASSERT(shard != nullptr, "a target is forgotten with its replica");
-    CHASQUI_ASSERT(index <= shard->machine.applied_index(), "only applied entries are trimmed");
+    CHASQUI_ASSERT(target.index <= shard->machine.applied_index(), "only applied entries are trimmed");
   }
 }
 

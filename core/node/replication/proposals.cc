@@ -174,6 +174,15 @@ LogTime entry_time(const Shard& shard, Now now) {
 
 // ---------------------------------------------------------------------------------------------------- at each replica
 
+// A follower receives its leader's log on disk no faster than it applies it, which bounds the committed entries here.
+bool Proposals::is_busy(const Shard& shard, const replica::Outputs& outputs) const {
+  constexpr std::uint64_t unapplied_entries_max = 64;
+  const RaftIndex handed_out =
+      outputs.committed.empty() ? shard.replica.commit_index() : outputs.committed.front().index;
+  return pressure_.store_behind || pressure_.disk == Pressure::Disk::NoWrites ||
+         handed_out.value() > shard.machine.applied_index().value() + unapplied_entries_max;
+}
+
 void Proposals::take(Shard& shard, replica::Outputs& outputs, Outputs& out) {
   for (LogAppend& append : outputs.appends) {
     last_append_ = last_append_.next();
@@ -186,6 +195,9 @@ void Proposals::take(Shard& shard, replica::Outputs& outputs, Outputs& out) {
     for (InFlight& entry : shard.leading->in_flight) {
       if (entry.index <= outputs.committed.back().index) entry.committed_at = earlier(entry.committed_at, now_);
     }
+  }
+  for (peer::RaftMessage& message : outputs.messages) {
+    if (message.has_append_result() && is_busy(shard, outputs)) message.mutable_append_result()->set_is_busy(true);
   }
   if (const auto held = held_.find(shard.id); held != held_.end()) {
     std::ranges::move(outputs.committed, std::back_inserter(held->second));

@@ -107,6 +107,7 @@ class Proposals {
     MonoTime at;  // when it was handed out
     bool is_probe = false;
   };
+  [[nodiscard]] bool is_busy(const Shard& shard, const replica::Outputs& outputs) const;
   void record_stages(const InFlight& entry);
   // Moves from `proposer` only on success.
   std::optional<Outcome> admit(Shard& shard, const log::Command& command, Proposer& proposer, Now now,

@@ -26,7 +26,10 @@ StateTransfer::StateTransfer(const Limits& limits, const Pressure& pressure, Sto
       archive_(archive),
       arrived_(std::move(arrived)),
       source_(limits),
-      sink_(limits, [this](const peer::SnapshotChunk& chunk) { return verify(chunk); }) {}
+      sink_(limits, [this](Now now, NodeId source, const peer::SnapshotChunk& chunk) {
+        progress_.add(now.mono, source, chunk);
+        return verify(chunk);
+      }) {}
 
 // A copy is installed only if its rows prove that it is complete. The replica can vote, and the replica that it
 // replaces is erased, only after the installation.
@@ -42,7 +45,8 @@ void StateTransfer::frame(Now now, NodeId from, peer::PeerFrame& frame, Outputs&
   if (frame.has_snapshot_pull()) {
     const peer::SnapshotPull& pull = frame.snapshot_pull();
     Shard* shard = shards_.find(ShardId(pull.shard()));
-    if (shard == nullptr || shard->is_damaged) return replica::SnapshotSource::send_elsewhere(from, pull, out);
+    if (shard == nullptr || shard->is_damaged || shard->replica.installing())
+      return replica::SnapshotSource::send_elsewhere(from, pull, out);
     rows_.write(*shard);
     const bool must_wait =
         pull.part() == 0 && !pull.done() && archive_.delays(now, *shard, from, RaftIndex(pull.index()), out);
@@ -64,6 +68,7 @@ bool StateTransfer::may_begin(const Shard& shard) const {
 
 void StateTransfer::begin(Now now, Shard& shard, const replica::Install& install, Outputs& out) {
   rows_.write(shard);  // nothing that is written later may end up in the state that comes
+  source_.lose(shard.id, out);
   sink_.install(now, shard.id, node_of(install.from), install.snapshot, random_, last_stream_, out);
 }
 
@@ -109,47 +114,20 @@ std::optional<Ingested> StateTransfer::origin_of(ShardId shard) const {
   return ingested;
 }
 
-// ------------------------------------------------------------------------------------- what is kept of the log for it
-
-void StateTransfer::flushed(Now now, const StoreFlushed& in, Outputs& out) {
-  const std::uint64_t tails = tails_bytes();
-  bound_tails(now, tails, out);
-  for (const StoreFlushed::Shard& flushed : in.shards) {
-    Shard* found = shards_.find(flushed.shard);
-    if (found == nullptr || std::exchange(found->doubts_next_flush, false)) continue;
-    Shard& shard = *found;
-    replica::Outputs outputs;
-    shard.flushed = std::min(flushed.applied, shard.machine.applied_index());
-    shard.replica.flushed(now, shard.flushed, log_kept(now, shard, tails), outputs);
-    proposals_.take(shard, outputs, out);
-    shards_.touch(shard.id);
-  }
-}
-
-std::uint64_t StateTransfer::tails_bytes() const {
-  std::uint64_t bytes = 0;
-  for (const Shard* shard : shards_.held()) bytes += shard->replica.tail_bytes();
-  return bytes;
-}
-
-// Above the node's bound nobody's log is kept back for a stream, and each shard has its share of the bound.
-void StateTransfer::bound_tails(Now now, std::uint64_t tails_bytes, Outputs& out) {
-  if (tails_bytes <= limits_.log_tails_bytes_max) return;
+std::vector<ShardCopy> StateTransfer::copies(Now now) const {
+  std::vector<ShardCopy> copies;
+  if (sink_.empty()) return copies;
   for (const Shard* shard : shards_.held()) {
-    if (source_.holds(shard->id)) source_.lose(shard->id, out);
+    if (sink_.brings(shard->id)) copies.push_back(progress_.of(now.mono, shard->id));
   }
-  source_.tick(now, out);
+  return copies;
 }
 
-replica::Replica::Keep StateTransfer::log_kept(Now now, const Shard& shard, std::uint64_t tails_bytes) const {
-  replica::Replica::Keep keep;
-  const std::uint64_t most = limits_.log_tails_bytes_max;
-  const std::size_t sharers = std::max(shards_.first_cell_count(), shards_.held().size());
-  if (tails_bytes > most) keep.bytes_max = std::min<std::uint64_t>(keep.bytes_max, most / 2 / sharers);
-  keep.none_up_to = shard.trimmed;
-  keep.above = source_.holds(shard.id);
-  if (!keep.above && tails_bytes <= most) keep.above = source_.holds_for_served(shard.id, now.mono);
-  return keep;
+void StateTransfer::forget_finished_copies(Now now) {
+  progress_.forget_if([&](ShardId id) {
+    const Shard* shard = shards_.find(id);
+    return shard == nullptr || !shard->is_behind(now);
+  });
 }
 
 void StateTransfer::check_invariants() const {

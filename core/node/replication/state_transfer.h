@@ -1,15 +1,16 @@
 // Catch-up by streams (consensus.md): whoever lags behind the log of its leader pulls the shard's state from a snapshot
-// of the leader's store, puts it in the place of its own at once, and goes on from there. Here too: how much of the log
-// is kept for those who do.
+// of the leader's store, puts it in the place of its own at once, and goes on from there.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "core/base/random.h"
 #include "core/io.h"
+#include "core/node/replication/copy_progress.h"
 #include "core/replica/replica.h"
 #include "core/replica/snapshot_sink.h"
 #include "core/replica/snapshot_source.h"
@@ -54,17 +55,11 @@ class StateTransfer {
   void rows_written(Now now, StreamRowsWritten& in, Outputs& out) { sink_.rows_written(now, in, out); }
   void ingested(Now now, StreamIngested& in, Outputs& out);
 
-  // All that is applied up to there survives a crash: the logs may be cut.
-  void flushed(Now now, const StoreFlushed& in, Outputs& out);
-  [[nodiscard]] replica::Replica::Keep log_kept(Now now, const Shard& shard) const {
-    return log_kept(now, shard, tails_bytes());
-  }
+  [[nodiscard]] std::vector<ShardCopy> copies(Now now) const;  // that are arriving
+  void forget_finished_copies(Now now);                        // every few seconds
 
  private:
   [[nodiscard]] bool verify(const peer::SnapshotChunk& chunk);
-  [[nodiscard]] std::uint64_t tails_bytes() const;
-  void bound_tails(Now now, std::uint64_t tails_bytes, Outputs& out);
-  [[nodiscard]] replica::Replica::Keep log_kept(Now now, const Shard& shard, std::uint64_t tails_bytes) const;
 
   const Limits& limits_;
   const Pressure& pressure_;
@@ -79,6 +74,7 @@ class StateTransfer {
   replica::SnapshotSource source_;
   replica::SnapshotSink sink_;
   std::map<ShardId, shard::StateVerifier> verifiers_;  // of the copies that are arriving
+  CopyProgress progress_;
 };
 
 }  // namespace chasqui

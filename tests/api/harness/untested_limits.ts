@@ -51,6 +51,7 @@ export const untestedLimits = [
   passwords_waiting_max reads_outstanding_max failed_login_entries_max rate_entries_max recount_linger_ms
   receipt_pause_ms drain_ms log_in_flight_bytes_max streams_out_max streams_in_max stream_bytes_per_s
   stream_part_bytes stream_idle_ms stream_answer_ms moves_node_max gone_after_ms log_tails_bytes_max
+  log_retention_ms log_retention_disk_percent
   scrub_interval_ms scrub_bytes_per_s purge_interval_ms file_sweep_ms clock_jump_ms_max clock_confirm_ms
   overlay_write_ms overlay_unwritten_bytes_max overlay_bytes_max scrub_deleted_groups_max expiries_per_command_max
   chain_checkpoint_events secret_bytes digest_bytes nonce_bytes own_unread_kept mentions_unread_kept

@@ -22,7 +22,7 @@ std::vector<Place> with_short_logs(std::vector<Place> places, std::uint64_t stre
   for (Place& place : places) {
     place.extra =
         absl::StrCat("limits.log_trailing_entries = 64\nlimits.stream_part_bytes = 16384\nlimits.stream_bytes_per_s = ",
-                     stream_bytes_per_s, "\nstorage.disk_bytes_max = ", 512 << 20, "\n");
+                     stream_bytes_per_s, "\nlimits.log_retention_ms = 1\nstorage.disk_bytes_max = ", 512 << 20, "\n");
   }
   return places;
 }

@@ -148,6 +148,15 @@ export interface components {
       /** @enum {string} */
       state: 'founding' | 'open' | 'closed';
     };
+    ClusterCopy: {
+      bytes: number;
+      percent?: number;
+      process: number;
+      remaining_s?: number;
+      restarts: number;
+      shard: number;
+      source?: number;
+    };
     ClusterNode: {
       activity?: components['schemas']['NodeActivity'];
       address: string;
@@ -174,6 +183,8 @@ export interface components {
       clock_unconfirmed: boolean;
       cluster: string;
       config_file?: string;
+      copies: components['schemas']['ClusterCopy'][];
+      fatal_pairs?: number;
       feature_level: number;
       held_here: number;
       identity?: string;
@@ -836,6 +847,7 @@ export type Chat = components['schemas']['Chat'];
 export type ChatSettings = components['schemas']['ChatSettings'];
 export type ClockConfirmation = components['schemas']['ClockConfirmation'];
 export type ClusterCell = components['schemas']['ClusterCell'];
+export type ClusterCopy = components['schemas']['ClusterCopy'];
 export type ClusterNode = components['schemas']['ClusterNode'];
 export type ClusterStatus = components['schemas']['ClusterStatus'];
 export type ClusterUpgrade = components['schemas']['ClusterUpgrade'];

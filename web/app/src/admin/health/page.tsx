@@ -8,6 +8,7 @@ import { age, errorText, exactTime, number } from '../format.js';
 import { Facts, Heading, Panel } from '../ui/elements.js';
 import { activitySample, type ActivitySample } from './activity.js';
 import { ActivityGraphs } from './activity_graphs.js';
+import { Copies } from './copies.js';
 import { Graph } from './graph.js';
 import { metrics, seriesOf, withSample, type Sample } from './series.js';
 import { isUp, lastBackup, problemsOf, servingNode, type Backup, type Health } from './status.js';
@@ -142,6 +143,7 @@ export function HealthPage(): JSX.Element {
       {health && (
         <>
           <Summary {...health} />
+          <Copies copies={health.cluster.copies ?? []} />
           <ActivityGraphs cluster={health.cluster} samples={activity.value} />
           <Nodes cluster={health.cluster} />
           {health.cluster.cells && <Cells cells={health.cluster.cells} />}

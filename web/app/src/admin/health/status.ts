@@ -33,6 +33,16 @@ export interface Cell {
   load_percent: number;
 }
 
+export interface ShardCopy {
+  shard: number;
+  process: number;
+  source?: number; // Absent while the copy waits for its turn.
+  bytes: number;
+  percent?: number; // This and remaining_s are absent until there is an estimate.
+  remaining_s?: number;
+  restarts: number;
+}
+
 export interface Backup {
   recovery_point: string | null; // RFC 3339, or null if nothing is restorable.
   recovery_point_age_ms?: number;
@@ -42,6 +52,7 @@ export interface Cluster {
   processes: ClusterNode[];
   places: number[][]; // For each shard in ascending order, the nodes that hold its replicas.
   cells?: Cell[]; // Absent if the node runs an older version.
+  copies?: ShardCopy[]; // Likewise.
   map_at: number[];
   shards: number;
   without_leader: number;

@@ -1,0 +1,178 @@
+#!/usr/bin/env python3
+"""Replicas that return after an outage, copy a large or busy shard, or move away."""
+
+import base64
+import concurrent.futures
+import contextlib
+import http.client
+import json
+import os
+import re
+import signal
+import time
+
+from pyharness.live_chat import LiveChat, post_message, provision
+from pyharness.metered_site import MeteredSite
+from pyharness.scenarios import main, manual_scenario, scenario
+from pyharness.waiting import wait_for
+
+MB = 1_000_000
+
+
+def fill(site, users, megabytes):
+    """Writes incompressible messages through node 1."""
+
+    def write(count):
+        with contextlib.closing(http.client.HTTPConnection(site.address(1), timeout=60)) as connection:
+            for _ in range(count):
+                text = base64.b64encode(os.urandom(46_875)).decode()
+                wait_for("a message is accepted", lambda: post_message(connection, users[0], users[1], text) == 201, 300)
+
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        list(pool.map(write, [megabytes * 4] * 4))
+
+
+def table_bytes(site, node):
+    total = 0
+    for table in site.data(node).glob("store*/db/*.sst"):
+        with contextlib.suppress(FileNotFoundError):
+            total += table.stat().st_size
+    return total
+
+
+def files_with(site, node, text):
+    found = []
+    for path in site.data(node).glob("store*/db/*"):
+        with contextlib.suppress(FileNotFoundError):
+            found += [path] * (text.encode() in path.read_bytes())
+    return found
+
+
+def leave_node_3_behind(site, megabytes):
+    """Node 3 keeps an outdated replica, and the others keep no log for it. Returns the users."""
+    usual, site.limits = site.limits, site.limits | ({"log_retention_ms": 1} if site.programs == site.own_programs else {})
+    site.start_all()
+    users = provision(site.server(1), 4, "user")
+    fill(site, users, 1)
+    site.wait_until_replicated()
+    site.stop(3)
+    fill(site, users, megabytes)
+    site.limits = usual
+    site.stop(1, 2)
+    site.start(1, 2)
+    site.wait_until_ready(1, 2)
+    wait_for("the compactions have ended", lambda: not any(site.admin(node, "stats")["compaction_pending_bytes"] for node in (1, 2)), 900)
+    return users
+
+
+@scenario
+def large_install(deploy, megabytes: int = 100):
+    """The shard has more tables than level 0 may hold. From 1,000 MB on, the storage settings are the defaults."""
+    with deploy(3) as site:
+        site.disk_bytes_max = 0 if megabytes >= 1_000 else site.disk_bytes_max
+        users = leave_node_3_behind(site, megabytes)
+        with site.meter() as costs, LiveChat([site.address(1), site.address(2)], users) as chat:
+            site.start(3)
+            site.wait_until_replicated(900)
+            time.sleep(3)
+            wait_for("its compactions have ended", lambda: not site.admin(3, "stats")["compaction_pending_bytes"], 900)
+        print(dict(costs[3]), f"shard: {table_bytes(site, 3)} bytes, p99: {chat.p99_ms():.0f} ms, refused: {len(chat.refusals)}")
+        assert costs[3]["snapshots"] >= 1 and not chat.refusals
+        assert costs[3]["store_stalled_ms"] == costs[3]["store_behind_ms"] == 0
+        assert costs[3]["written_bytes"] < 1.5 * table_bytes(site, 3)
+        site.restart(3)
+        site.cluster(1, "verify")
+
+
+@scenario
+def busy_shard_is_copied_with_progress(deploy):
+    """The copy takes longer than the log in memory lasts. Its source then restarts once.
+
+    The status line is that of "How a replica moves" in docs/operating/operations.md.
+    """
+    with deploy(3, log_tails_bytes_max=MB, log_trailing_entries=8, stream_bytes_per_s=MB) as site:
+        users = leave_node_3_behind(site, 14)
+        site.start(3)
+
+        def copies():
+            return site.admin(1, "cluster").get("copies", [])
+
+        copy = wait_for("status has an estimate", lambda: [one for one in copies() if "percent" in one])[0]
+        assert (copy["process"], copy["shard"], copy["restarts"]) == (3, 0, 0) and 0 < copy["percent"] < 100 and copy["remaining_s"] < 60
+        line = re.compile(rf"node 3 is copying shard 0 from node {copy['source']}: \d+ MB, \d+ %, about \w+ left")
+        print(wait_for("every node shows it", lambda: line.search(site.cluster(2, "status").stdout))[0])
+        site.restart(copy["source"])
+        with site.meter() as costs, LiveChat([site.address(1)], users, 5, 60_000):
+            wait_for("status warns", lambda: "has started over" in site.cluster(2, "status").stderr)
+            site.wait_until_replicated()
+        assert costs[3]["snapshots"] == 1
+        wait_for("the warning ends", lambda: not copies() and not site.admin(1, "cluster")["warnings"])
+
+
+@scenario
+def deleted_text_leaves_the_retained_log(deploy):
+    with deploy(3, purge_interval_ms=3_600_000) as site:
+        site.start_and_register()
+        site.wait_until_replicated()
+        site.stop(3)
+        secret = os.urandom(24).hex()
+        seq = json.loads(site.user(1, "--json", "send", "ana", secret).stdout)["seq"]
+        site.user(1, "delete", "ana", seq)
+        for node in (1, 2):
+            site.purge(node)
+            assert "except from the log" in site.log(node) and files_with(site, node, secret)
+        wait_for("both count it", lambda: all(site.admin(node, "stats")["uptime_ms"] > 6_000 for node in (1, 2)))
+        site.start(3)
+        site.wait_until_replicated()
+        assert site.counters(3)["snapshots"] == 0
+        wait_for("the text is gone", lambda: not files_with(site, 1, secret) + files_with(site, 2, secret), 30)
+
+
+@scenario
+def moved_replica_frees_its_space(deploy):
+    with deploy(3) as site:
+        site.start_all()
+        fill(site, provision(site.server(1), 2, "user"), 40)
+        site.grow(4)
+        site.wait_until_ready(4)
+        assert table_bytes(site, 3) > 30 * MB
+        site.cluster(1, "drain", 3, "--wait")
+        wait_for("node 3 has freed its space", lambda: table_bytes(site, 3) < 8 * MB, 60)
+
+
+@manual_scenario
+def interrupted_install_and_rollback(deploy, old: str):
+    """`old` has the programs of 0.3.0. They refuse a half-installed store, and open it once the installation has ended."""
+    with deploy(3) as site:
+        site.programs = site.root.joinpath(old).resolve()
+        users = leave_node_3_behind(site, 60)
+        released, site.programs = site.programs, site.own_programs
+        site.start(3)
+        intent = site.data(3) / "store/staging/INTENT"
+        while not intent.exists():
+            assert site.servers[3].is_running() and "snapshot_taken" not in site.log(3)
+        site.stop(3, how=signal.SIGKILL)
+        assert intent.exists()
+        site.check(3, 0)
+
+        site.programs = released
+        site.start(3)
+        assert site.servers.pop(3).process.wait(30) not in (0, 74) and "newer Chasqui" in site.log(3)
+        assert intent.exists() and not [*site.data(3).glob("store*/SUSPECT"), *site.data(3).glob("store*/DAMAGED")]
+        for site.programs in (site.own_programs, released):
+            site.start(3)
+            site.wait_until_replicated()
+            site.stop(3)
+        site.start(3)
+        fill(site, users, 1)
+        site.cluster(1, "verify")
+
+
+class Site(MeteredSite):
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.own_programs = self.programs
+
+
+if __name__ == "__main__":
+    main(Site.factory)
