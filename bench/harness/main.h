@@ -4,6 +4,7 @@
 
 int bench_cold(int argc, char** argv);
 int bench_compare(int argc, char** argv);
+int bench_fill(int argc, char** argv);
 int bench_group(int argc, char** argv);
 int bench_idle(int argc, char** argv);
 int bench_isolation(int argc, char** argv);
