@@ -3,7 +3,7 @@
 // A stream is (node, shard); it is answered part by part from one snapshot, which is closed when the other side is
 // done, when nothing was pulled for stream_idle_ms, or when the replica here can no longer be read. A part may be
 // pulled again: whoever lost a link goes on at the last key it got. Bounded: streams_out_max streams, one read of each
-// under way, stream_bytes_per_s over all.
+// in flight, stream_bytes_per_s in total.
 #pragma once
 
 #include <cstdint>
