@@ -110,7 +110,7 @@ def run_at(age: Age, arguments: argparse.Namespace, folder: pathlib.Path) -> dic
     with tempfile.TemporaryDirectory(dir=folder) as root:
         copy_store(store, pathlib.Path(root))
         with aged_site(arguments.programs, pathlib.Path(root), age) as (site, bucket):
-            store_bytes = sum(table.stat().st_size for table in site.data(3).glob("store*/db/*.sst"))
+            store_bytes = site.table_bytes(3)
             print(f"\n{age.messages:,} messages, {age.conversations:,} conversations, {age.attachments:,} attachments:",
                   f"{store_bytes / MB:.0f} MB on each node")
             print(" " * 14, *(f"{title:>{len(title) + 4}}" for title in COLUMNS))

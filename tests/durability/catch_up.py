@@ -32,14 +32,6 @@ def fill(site, users, megabytes):
         list(pool.map(write, [megabytes * 4] * 4))
 
 
-def table_bytes(site, node):
-    total = 0
-    for table in site.data(node).glob("store*/db/*.sst"):
-        with contextlib.suppress(FileNotFoundError):
-            total += table.stat().st_size
-    return total
-
-
 def files_with(site, node, text):
     found = []
     for path in site.data(node).glob("store*/db/*"):
@@ -76,10 +68,10 @@ def large_install(deploy, megabytes: int = 100):
             site.wait_until_replicated(900)
             time.sleep(3)
             wait_for("its compactions have ended", lambda: not site.admin(3, "stats")["compaction_pending_bytes"], 900)
-        print(dict(costs[3]), f"shard: {table_bytes(site, 3)} bytes, p99: {chat.p99_ms():.0f} ms, refused: {len(chat.refusals)}")
+        print(dict(costs[3]), f"shard: {site.table_bytes(3)} bytes, p99: {chat.p99_ms():.0f} ms, refused: {len(chat.refusals)}")
         assert costs[3]["snapshots"] >= 1 and not chat.refusals
         assert costs[3]["store_stalled_ms"] == costs[3]["store_behind_ms"] == 0
-        assert costs[3]["written_bytes"] < 1.5 * table_bytes(site, 3)
+        assert costs[3]["written_bytes"] < 1.5 * site.table_bytes(3)
         site.restart(3)
         site.cluster(1, "verify")
 
@@ -135,9 +127,9 @@ def moved_replica_frees_its_space(deploy):
         fill(site, provision(site.server(1), 2, "user"), 40)
         site.grow(4)
         site.wait_until_ready(4)
-        assert table_bytes(site, 3) > 30 * MB
+        assert site.table_bytes(3) > 30 * MB
         site.cluster(1, "drain", 3, "--wait")
-        wait_for("node 3 has freed its space", lambda: table_bytes(site, 3) < 8 * MB, 60)
+        wait_for("node 3 has freed its space", lambda: site.table_bytes(3) < 8 * MB, 60)
 
 
 @manual_scenario

@@ -35,6 +35,13 @@ class MeteredSite(BackupSite):
     def address(self, node: int) -> str:
         return self.url(node).removeprefix("http://")
 
+    def table_bytes(self, node: int) -> int:
+        total = 0
+        for table in self.data(node).glob("store*/db/*.sst"):
+            with contextlib.suppress(FileNotFoundError):  # A compaction may delete it meanwhile.
+                total += table.stat().st_size
+        return total
+
     def counters(self, node: int) -> Counters:
         """Those of the node's current process, including its number of installed snapshots."""
         if node not in self.servers or not self.servers[node].is_running():
