@@ -11,8 +11,7 @@ ReportedCopy report_copy(const ShardCopy& copy) {
   reported.set_shard(static_cast<std::uint32_t>(copy.shard.value()));
   reported.set_source(process_of(copy.source).value());
   reported.set_bytes(copy.bytes);
-  reported.set_has_estimate(copy.percent.has_value());
-  reported.set_percent(copy.percent.value_or(0));
+  if (copy.percent) reported.set_percent(*copy.percent);
   reported.set_remaining_s(copy.remaining_s.value_or(0));
   reported.set_restarts(copy.restarts);
   return reported;
@@ -27,7 +26,7 @@ void describe_copies(const NodeReports& reports, api::ClusterStatus& status) {
       if (reported.source() != 0) copy.set_source(reported.source());
       copy.set_bytes(reported.bytes());
       copy.set_restarts(reported.restarts());
-      if (!reported.has_estimate()) continue;
+      if (!reported.has_percent()) continue;
       copy.set_percent(reported.percent());
       copy.set_remaining_s(reported.remaining_s());
     }
