@@ -202,6 +202,26 @@ TEST(ObjectAudit, runs_read_in_turn_and_only_the_right_bytes_are_put_back) {
   EXPECT_EQ(last, intact);
 }
 
+TEST(ObjectAudit, checks_the_new_rows_of_a_replica_that_is_replaced_meanwhile) {
+  Moving t;
+  const std::string hash = t.keep("hola");
+  t.store_row(hash, 4, 2, 5);
+  t.store_row(hash, 4, 3, 6);
+  t.look();
+  RangeRead all{keys::shard_begin(shard), keys::shard_end(shard), UINT64_MAX, UINT64_MAX};
+  std::vector<Row> copy = t.store->store().read(*t.store->store().snapshot(), all).rows;
+  t.forget_row(hash, 3, 7);
+  const auto install_once = [&](std::size_t, ShardId) {
+    if (copy.empty()) return true;
+    EXPECT_TRUE(t.store->staging().add(StreamId(1), std::exchange(copy, {})).ok());
+    EXPECT_TRUE(t.store->staging().ingest(StreamId(1), all.begin, all.end, {}).ok());
+    return true;
+  };
+  ObjectAudit audit(t.files, t.rows, {install_once, {}});
+  ASSERT_TRUE(audit.run(0, [](std::uint64_t) { return true; }).ok());
+  EXPECT_EQ(audit.coverage().listed, 2U);
+}
+
 TEST(FileMover, where_no_checksum_is_told_the_object_is_read_back) {
   Moving t;
   t.objects->tells_md5 = false;

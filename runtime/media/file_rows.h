@@ -48,6 +48,9 @@ class FileRows {
   [[nodiscard]] std::vector<ShardId> shards(std::size_t node) const;  // that can have rows at that node
   // Reads from a snapshot of that node's store, taken now.
   [[nodiscard]] RowScan snapshot(std::size_t node) const;
+  // Returns once no shard of that node's store is being replaced. The lookups below wait likewise, so only background
+  // work may use them.
+  void wait_for_replacement(std::size_t node) const { (void)stores_[node]->store().snapshot_of_whole_shards(); }
   // All that need this file on the disk or among the moved objects, at all nodes.
   [[nodiscard]] std::vector<FileRow> of(const std::string& hash) const;
   [[nodiscard]] std::vector<FileRow> including_direct(const std::string& hash) const;

@@ -50,7 +50,7 @@ absl::Status ObjectAudit::run(std::uint64_t read_bytes, const PayForBytes& pay) 
   for (std::size_t node = 0; node < rows_.nodes(); ++node) {
     std::vector<ShardId> shards = rows_.shards(node);
     std::ranges::sort(shards);
-    for (const ShardId shard : shards) CHASQUI_TRY(check_shard(node, shard, pay));
+    for (const ShardId shard : shards) CHASQUI_TRY(check_replica(node, shard, pay));
   }
   if (read_bytes > 0) read_from_ = first_unread_.value_or(Position());
   return absl::OkStatus();
@@ -65,9 +65,18 @@ absl::Status ObjectAudit::check_file(const std::string& hash, const PayForBytes&
   return absl::OkStatus();
 }
 
+// A copy that replaces the replica interrupts the scan, so the new rows are checked from the beginning.
+absl::Status ObjectAudit::check_replica(std::size_t node, ShardId shard, const PayForBytes& pay) {
+  for (const Coverage before = coverage_;; coverage_ = before) {
+    const RowScan snapshot = rows_.snapshot(node);
+    CHASQUI_TRY(check_rows(node, shard, snapshot, pay));
+    if (!snapshot.was_replaced(shard)) return absl::OkStatus();
+    rows_.wait_for_replacement(node);
+  }
+}
+
 // The rows are in the order of their hashes, so a large shard is divided by the hashes' first digits.
-absl::Status ObjectAudit::check_shard(std::size_t node, ShardId shard, const PayForBytes& pay) {
-  const RowScan snapshot = rows_.snapshot(node);
+absl::Status ObjectAudit::check_rows(std::size_t node, ShardId shard, const RowScan& snapshot, const PayForBytes& pay) {
   std::size_t count = 0;
   // The scrub reports a damaged replica, whose rows are no evidence against the bucket.
   if (!media::scan_references(shard, snapshot, [&count](const media::Reference&) { ++count; })) return absl::OkStatus();

@@ -55,7 +55,9 @@ class ObjectAudit {
 
   [[nodiscard]] std::optional<StoredObject> object_for(const FileRow& row) const;  // none if a local disk has the file
   [[nodiscard]] bool is_referenced(const StoredObject& object) const;
-  [[nodiscard]] absl::Status check_shard(std::size_t node, ShardId shard, const PayForBytes& pay);
+  [[nodiscard]] absl::Status check_replica(std::size_t node, ShardId shard, const PayForBytes& pay);
+  [[nodiscard]] absl::Status check_rows(std::size_t node, ShardId shard, const RowScan& snapshot,
+                                        const PayForBytes& pay);
   // The objects are of one replica, and their hashes share the first `hash_digits` hexadecimal digits.
   [[nodiscard]] absl::Status check_batch(std::vector<StoredObject> objects, std::size_t hash_digits,
                                          const PayForBytes& pay);
