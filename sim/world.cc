@@ -71,6 +71,7 @@ Report World::run() {
   report.breaks = world.connections.breaks() + world.peers.breaks();
   report.members = world.operators.members();
   report.cells = world.operators.cells().all().size();
+  report.fatal_pairs = world.operators.fatal_pairs();
   report.marks = world.rare_branches.reached();
   return report;
 }

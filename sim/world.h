@@ -89,11 +89,12 @@ struct Report {
   std::uint64_t steps = 0;  // of nodes
   std::uint64_t sent = 0;
   std::uint64_t accepted = 0;
-  std::uint64_t delivered = 0;  // events seen by applications
-  std::uint64_t crashes = 0;    // of nodes
-  std::uint64_t breaks = 0;     // of connections
-  std::uint64_t members = 0;    // nodes in the last cluster map
-  std::uint64_t cells = 0;      // likewise
+  std::uint64_t delivered = 0;    // events seen by applications
+  std::uint64_t crashes = 0;      // of nodes
+  std::uint64_t breaks = 0;       // of connections
+  std::uint64_t members = 0;      // nodes in the last cluster map
+  std::uint64_t cells = 0;        // likewise
+  std::uint64_t fatal_pairs = 0;  // likewise (core/meta/fatal_pairs.h)
   struct Checks {
     int number = 0;
     std::string name;

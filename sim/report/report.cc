@@ -85,8 +85,10 @@ std::string report_text(const Plan& plan, const Report& report, const Elapsed& e
   out += cpu_text(elapsed.cpu_ns, report.events);
   absl::StrAppendFormat(&out, "messages   %d sent, %d accepted, %d delivered\n", report.sent, report.accepted,
                         report.delivered);
-  if (plan.changes())
+  if (plan.changes()) {
     absl::StrAppendFormat(&out, "cluster    %d nodes and %d cells at the end\n", report.members, report.cells);
+    absl::StrAppendFormat(&out, "pairs      %d pairs of processes share a shard\n", report.fatal_pairs);
+  }
   out += "checks    ";
   for (const Report::Checks& check : report.checks) absl::StrAppendFormat(&out, " I%d %d", check.number, check.count);
   absl::StrAppend(&out, "\nreplay     ", replay, "\n");

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "core/meta/fatal_pairs.h"
 #include "core/meta/placement.h"
 #include "proto/peer.pb.h"
 #include "proto/state.pb.h"
@@ -23,6 +24,7 @@ class Operators : public Part {
   [[nodiscard]] const state::ClusterMap& map() const { return map_; }
   [[nodiscard]] const wire::Cells& cells() const { return placement_.cells(); }  // of the newest map
   [[nodiscard]] std::size_t members() const { return placement_.members().size(); }
+  [[nodiscard]] std::size_t fatal_pairs() const { return meta::count_fatal_pairs(placement_); }
   // What is still under way, or left undone; empty: nothing.
   [[nodiscard]] std::string unsettled() const;
 
