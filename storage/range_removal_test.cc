@@ -31,7 +31,25 @@ class LargeShard : public ::testing::Test {
     write_generation(store(), replaced, 1, replaced_rows);
     write_generation(store(), ShardId(2), 1, 6'000);
     store().flush_state();
-    while (store().compaction_pending_bytes() > 0) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    wait_for_compactions();
+    (void)store().snapshot();  // Its end may start further compactions, which would count as the test's writes.
+    wait_for_compactions();
+  }
+  void wait_for_compactions() {
+    const auto is_set = [this](const std::string& property) {
+      std::uint64_t value = 0;
+      return node_->rocks().db().GetIntProperty(node_->rocks().state(), property, &value) && value > 0;
+    };
+    using Properties = rocksdb::DB::Properties;
+    while (is_set(Properties::kCompactionPending) || is_set(Properties::kNumRunningCompactions))
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+  [[nodiscard]] std::vector<std::string> last_level() const {
+    rocksdb::ColumnFamilyMetaData family;
+    node_->rocks().db().GetColumnFamilyMetaData(node_->rocks().state(), &family);
+    std::vector<std::string> names;
+    for (const rocksdb::SstFileMetaData& table : family.levels.back().files) names.push_back(table.name);
+    return names;
   }
   void install(std::uint64_t rows) {
     ASSERT_TRUE(stage_generation(node_->staging(), replaced, 2, rows).ok());
@@ -82,6 +100,19 @@ TEST_F(LargeShard, frees_its_space_when_it_is_erased_even_during_a_scan_of_anoth
   EXPECT_LT(bytes_written() - before, 15'000'000U);
   EXPECT_TRUE(store().read(*store().snapshot(), all_of(replaced)).rows.empty());
   expect_neighbours_intact();
+}
+
+// RocksDB rewrites the last level's tables that have a sequence number once no snapshot needs that number.
+TEST_F(LargeShard, is_not_rewritten_when_a_scan_that_outlasted_its_installation_ends) {
+  fill(500);
+  auto scan = store().snapshot_for_scans();
+  install(large_rows / 4);
+  const std::vector<std::string> installed = last_level();
+  ASSERT_GT(installed.size(), 5U);
+  write_generation(store(), ShardId(0), 1, 1);
+  scan.reset();
+  wait_for_compactions();
+  EXPECT_EQ(last_level(), installed);
 }
 
 TEST_F(LargeShard, never_looks_empty_to_a_scan_that_began_earlier) {

@@ -187,6 +187,9 @@ absl::Status Staging::ingest_tables(std::span<const std::string> names) {
   options.move_files = true;
   options.failed_move_fall_back_to_copy = false;
   options.write_global_seqno = false;
+  // Hiding the tables from open snapshots takes a sequence number, and RocksDB would later rewrite them only to remove
+  // it. The gate protects those readers instead.
+  options.snapshot_consistency = false;
   return checked(rocks_.db().IngestExternalFile(rocks_.state(), links, options));
 }
 
