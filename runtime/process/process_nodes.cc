@@ -77,11 +77,10 @@ void ProcessNodes::make_reactors() {
   ReactorOwner& owner = *this;
   std::vector<Reactor*> all;
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
-    reactors_.push_back(
-        std::make_unique<Reactor>(config,
-                                  NodeSeat{place, plan_.nodes[place], plan_.members, memory_->map(), is_first_start_,
-                                           descriptors_, plan_.region_names, maps_, plan_.nodes.size()},
-                                  *stores_[place], files_, tls_, owner, failed_));
+    reactors_.push_back(std::make_unique<Reactor>(config,
+                                                  NodeSeat{place, plan_.nodes[place], plan_.members, memory_->map(),
+                                                           is_first_start_, descriptors_, plan_.region_names, maps_},
+                                                  *stores_[place], files_, tls_, owner, failed_));
     all.push_back(reactors_.back().get());
   }
   for (Reactor* reactor : all) reactor->set_siblings(all, !is_static);

@@ -54,7 +54,7 @@ NodeConfig node_config(const Config& config, const NodeSeat& seat, storage::Node
   node.clock = saved_clock(store);
   node.repairs = config.auto_repair;
   node.is_new_store = seat.is_new_store;
-  node.disk_bytes = store.disk().disk_bytes() / seat.threads;
+  node.disk_bytes = store.disk().disk_bytes();
   node.accounts = account_policy(config);
   node.is_archived = !config.backup_destination.empty();
   if (node.is_archived) node.data = DataState::Checking;

@@ -59,7 +59,6 @@ struct NodeSeat {
   std::shared_ptr<DescriptorBudget> descriptors;   // shared by all reactors
   std::vector<std::string> region_names = {};      // as NodeConfig has them
   std::shared_ptr<meta::MapCache> maps = nullptr;  // shared by all reactors
-  std::size_t threads = 1;                         // the reactors of the process, which share its disk
 };
 
 // What the reactors of a process have in common (process_nodes.h). From the first one's thread, but where it says any.
