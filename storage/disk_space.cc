@@ -118,6 +118,12 @@ absl::StatusOr<Pressure::Disk> DiskSpace::observe() {
   return level_;
 }
 
+absl::Status DiskSpace::shrink_ballast() {
+  const std::lock_guard lock(mutex_);
+  measure_store();
+  return give_back_ballast();
+}
+
 absl::Status DiskSpace::room_for_file(std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
   if (auto status = look(); !status.ok()) return status;

@@ -24,7 +24,7 @@ class DiskSpace {
  public:
   struct Options {
     std::uint64_t ballast_bytes_max = std::uint64_t{2} << 30;  // 0: none
-    std::uint64_t disk_bytes_max = 0;  // 0: the whole disk; else: as if it had no more, for tests and quotas
+    std::uint64_t disk_bytes_max = 0;                          // the size to plan for; 0: that of the disk
     // Nodes of this process whose stores are on the same disk: each counts on its share of what is there, and of what
     // is free, or all would count on the same last bytes.
     std::uint64_t sharers = 1;
@@ -43,6 +43,8 @@ class DiskSpace {
   // Looks at the disk. Releases the ballast at the threshold of NoWrites, makes it again above that of NoUploads, and
   // lets it grow as the store does.
   absl::StatusOr<Pressure::Disk> observe();
+  // Call it when the store has shrunk, because an idle store is not observed.
+  absl::Status shrink_ballast();
   // Before a file grows by `bytes`: ResourceExhausted if no uploads are taken any more, or would not be after it.
   absl::Status room_for_file(std::uint64_t bytes);
   // Before a write to the WAL: ResourceExhausted if `bytes` and a little more do not fit, even without the ballast.

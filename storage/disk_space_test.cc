@@ -143,6 +143,16 @@ TEST_F(BallastFile, grows_while_the_store_does) {
   EXPECT_GE(on_disk(), 240 * mib);
 }
 
+TEST_F(BallastFile, shrinks_with_the_store) {
+  std::filesystem::create_directory(directory / "db");
+  reserve("db/000009.sst", 50 * mib);
+  const auto space = started(2 * gib);
+  ASSERT_GE(on_disk(), 240 * mib);
+  std::filesystem::remove(directory / "db/000009.sst");
+  ASSERT_TRUE(space->shrink_ballast().ok());
+  EXPECT_LT(on_disk(), 41 * mib);
+}
+
 TEST(DiskSpace, nodes_that_share_a_disk_share_what_is_free) {
   const TempDir directory;
   const auto alone = DiskSpace::open(directory.path(), {.ballast_bytes_max = 0});

@@ -28,19 +28,30 @@ void StreamFiles::submit(Worker& worker, std::function<void()> job) {
 }
 
 void StreamFiles::carry_out(const StreamOpen& open) {
-  snapshots_[open.stream.value()] = store_.store().snapshot_for_scans();
+  sources_[open.stream.value()] = std::make_shared<Source>(Source{store_.store().snapshot_for_scans()});
+}
+
+// The store can only estimate its current rows. Measuring the rest directly would count all that has been written since
+// the snapshot, so the copy of a busy shard would seem to stand still.
+std::uint64_t StreamFiles::estimate_rest(Source& source, const RangeRead& range, const std::string& last_key) const {
+  if (source.first_key.empty()) {
+    source.first_key = range.begin;
+    source.total_bytes = store_.store().approximate_bytes(range.begin, range.end);
+  }
+  const std::uint64_t done = store_.store().approximate_bytes(source.first_key, last_key);
+  return std::max(source.total_bytes - std::min(done, source.total_bytes), source.total_bytes / 100);
 }
 
 void StreamFiles::carry_out(StreamRead& read) {
-  const auto snapshot = snapshots_.find(read.stream.value());
-  if (snapshot == snapshots_.end()) {
+  const auto source = sources_.find(read.stream.value());
+  if (source == sources_.end()) {
     return;
   }
-  submit(reader_, [this, snapshot = snapshot->second, read = std::move(read)] {
-    absl::StatusOr<RangeResult> rows = store_.store().read_in_bulk(*snapshot, read.range);
+  submit(reader_, [this, source = source->second, read = std::move(read)] {
+    absl::StatusOr<RangeResult> rows = store_.store().read_in_bulk(*source->snapshot, read.range);
     if (rows.ok()) {
       const bool has_rest = read.estimates_rest && rows->more && !rows->rows.empty();
-      const std::uint64_t rest = has_rest ? store_.store().approximate_bytes(rows->rows.back().key, read.range.end) : 0;
+      const std::uint64_t rest = has_rest ? estimate_rest(*source, read.range, rows->rows.back().key) : 0;
       return done_(StreamRowsRead{read.stream, *std::move(rows), false, rest});
     }
     if (absl::IsUnavailable(rows.status())) return;  // The core has closed the stream, and replaces the shard.
@@ -73,7 +84,8 @@ void StreamFiles::carry_out(StreamWrite& write) {
 
 void StreamFiles::carry_out(StreamIngest& ingest) {
   submit(writer_, [this, ingest = std::move(ingest)] {
-    const absl::Status status = store_.staging().ingest(ingest.stream, ingest.begin, ingest.end, ingest.local);
+    absl::Status status = store_.staging().ingest(ingest.stream, ingest.begin, ingest.end, ingest.local);
+    if (status.ok()) status = store_.disk().shrink_ballast();
     if (!status.ok()) {
       store_.fail(status);
     }
@@ -90,7 +102,7 @@ void StreamFiles::flush_store() {
 }
 
 void StreamFiles::carry_out(const StreamClose& close) {
-  if (snapshots_.erase(close.stream.value()) != 0) return;  // it was only read, so nothing is staged
+  if (sources_.erase(close.stream.value()) != 0) return;  // it was only read, so nothing is staged
   submit(writer_, [this, stream = close.stream] { store_.staging().drop(stream); });
 }
 

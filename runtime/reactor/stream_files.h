@@ -34,12 +34,20 @@ class StreamFiles {
   void flush_store();  // so that a stream can take the place of a log
 
  private:
+  // An outgoing stream. Only the reader's thread changes it.
+  struct Source {
+    std::shared_ptr<const storage::ReadSnapshot> snapshot;
+    std::string first_key = {};     // of the estimated range; empty before the first estimate
+    std::uint64_t total_bytes = 0;  // of that range at the time
+  };
+
   void submit(Worker& worker, std::function<void()> job);
+  [[nodiscard]] std::uint64_t estimate_rest(Source& source, const RangeRead& range, const std::string& last_key) const;
 
   storage::NodeStore& store_;
   std::function<void(Input)> done_;
   std::function<void(const absl::Status&)> failed_;
-  std::unordered_map<std::uint64_t, std::shared_ptr<const storage::ReadSnapshot>> snapshots_;
+  std::unordered_map<std::uint64_t, std::shared_ptr<Source>> sources_;
   // Last: their threads must be gone before what they use.
   Worker reader_;
   Worker writer_;

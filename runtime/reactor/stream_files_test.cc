@@ -49,5 +49,35 @@ TEST(StreamFiles, a_state_goes_out_while_another_waits_to_come_in) {
   EXPECT_EQ(std::get<StreamRowsRead>(done).result.rows.size(), 1U);
 }
 
+TEST(StreamFiles, later_writes_do_not_count_as_the_rest_of_a_copy) {
+  const storage::testing::TempDir directory;
+  const auto store = storage::testing::open_store(directory.path());
+  const auto key = [](std::uint64_t number) { return keys::feed(ShardId(0), RaftIndex(number)); };
+  const auto write_rows = [&](std::uint64_t first) {
+    WriteBatch batch;
+    for (std::uint64_t number = first; number < first + 4'000; ++number) batch.put(key(number), std::string(100, 'x'));
+    store->store().write(batch);
+    store->store().flush_state();
+  };
+  std::promise<Input> done;
+  StreamFiles files(
+      *store, [&](Input input) { std::exchange(done, {}).set_value(std::move(input)); },
+      [](const absl::Status& status) { ADD_FAILURE() << status; });
+  const auto rest_after_1000_rows = [&](std::uint64_t first) {
+    std::future<Input> result = done.get_future();
+    StreamRead read{StreamId(1), {key(first), keys::shard_end(ShardId(0)), 1'000, UINT64_MAX}, true};
+    files.carry_out(read);
+    return std::get<StreamRowsRead>(result.get()).remaining_bytes;
+  };
+
+  write_rows(0);
+  files.carry_out(StreamOpen{StreamId(1)});
+  const std::uint64_t three_quarters = rest_after_1000_rows(0);
+  write_rows(4'000);
+  const std::uint64_t half = rest_after_1000_rows(1'000);
+  EXPECT_GT(half, three_quarters / 2);
+  EXPECT_LT(half, three_quarters * 4 / 5);
+}
+
 }  // namespace
 }  // namespace chasqui::stream_files_test
