@@ -361,9 +361,11 @@ constexpr Help scrub_bytes_per_s{"bytes per s",
                                  "Read rate of a node's shard scrubs and, separately, of its disk check and purge."};
 constexpr Help purge_interval_ms{
     "ms", "Time between two purges, which remove deleted content from a node's logs and tables."};
-constexpr Help file_sweep_ms{"ms",
-                             "Time between two garbage collection sweeps of a process's files, at most an hour. A file "
-                             "is deleted after two consecutive sweeps find it unreferenced."};
+constexpr Help file_sweep_ms{
+    "ms",
+    "Time between two garbage collection sweeps of a process's files, at most an hour. A file "
+    "is deleted after two consecutive sweeps find it unreferenced. After a replica has left, three "
+    "sweeps follow at a twentieth of this time."};
 constexpr Help clock_jump_ms_max{
     "ms", "Largest clock jump or downtime that is trusted immediately. A larger one delays erasure."};
 constexpr Help clock_confirm_ms{

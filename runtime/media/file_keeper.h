@@ -50,6 +50,10 @@ class FileKeeper {
 
   // Begins a look in the background, unless one is under way. `hour`: since whenever; in each some files are read.
   void look(std::uint64_t hour, const ErasurePermit& permit = {});
+  // Likewise, but it only deletes unreferenced files.
+  void begin_sweep(const ErasurePermit& permit) {
+    (void)worker_.submit([this, permit] { sweep(permit); });
+  }
   // Reads all files on the calling thread. Returns how many are damaged or missing; those are fetched again.
   [[nodiscard]] std::uint64_t check_all(IoThrottle& throttle) const;
   [[nodiscard]] std::uint64_t missing() const { return missing_; }  // at the last look

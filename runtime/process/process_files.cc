@@ -13,6 +13,19 @@
 #include "storage/durable_file.h"
 
 namespace chasqui {
+namespace {
+
+SweepSchedule::Replicas replicas_on(const std::vector<NodeId>& nodes, const meta::Placement& placement) {
+  SweepSchedule::Replicas replicas;
+  for (const ShardId shard : placement.cells().shards()) {
+    for (const NodeId node : nodes) {
+      if (placement.holds(node, shard)) replicas.emplace(node, shard);
+    }
+  }
+  return replicas;
+}
+
+}  // namespace
 
 absl::Status ProcessNodes::open_files() {
   auto blobs = storage::BlobFiles::open(config_.data_dir + "/files", &stores_[0]->disk());
@@ -75,10 +88,13 @@ void ProcessNodes::keep_files() {
     permit->is_clock_confirmed &= own.is_clock_confirmed;
     permit->are_replicas_current &= own.are_replicas_current;
   };
-  nodes_.at_each(narrow,
-                 [this, permit] { file_keeper_->look(static_cast<std::uint64_t>(now().wall.ms / hour_ms), *permit); });
-  files_timer_->expires_after(
-      std::chrono::milliseconds(std::clamp<std::uint64_t>(config_.limits.file_sweep_ms, 100, hour_ms)));
+  nodes_.at_each(narrow, [this, permit] {
+    const auto work = sweep_schedule_.next(replicas_on(plan_.nodes, *placement_.get()), permit->are_replicas_current);
+    if (work == SweepSchedule::Work::Sweep) file_keeper_->begin_sweep(*permit);
+    if (work == SweepSchedule::Work::FullCheck)
+      file_keeper_->look(static_cast<std::uint64_t>(now().wall.ms / hour_ms), *permit);
+  });
+  files_timer_->expires_after(std::chrono::milliseconds(sweep_schedule_.tick_ms()));
   files_timer_->async_wait([this](boost::system::error_code cancelled) {
     if (!cancelled) {
       keep_files();

@@ -41,6 +41,7 @@
 #include "runtime/media/file_mover.h"
 #include "runtime/media/file_rows.h"
 #include "runtime/media/file_store.h"
+#include "runtime/media/sweep_schedule.h"
 #include "runtime/operations/backup_driver.h"
 #include "runtime/operations/cluster_admin.h"
 #include "runtime/operations/fault_monitor.h"
@@ -209,6 +210,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   ClusterAdmin admin_{config_, nodes_, backup_, *this};
   FaultMonitor fault_monitor_{nodes_, [this] { update_report(); }};
   std::unique_ptr<boost::asio::steady_timer> files_timer_;
+  SweepSchedule sweep_schedule_{config_.limits.file_sweep_ms};
   std::vector<std::thread> threads_;  // of all but the first
   std::atomic<std::size_t> ready_{0};
   std::atomic<std::size_t> done_{0};
