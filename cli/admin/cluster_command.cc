@@ -119,8 +119,11 @@ void print_versions(const json::object& status) {
 }
 
 std::string copy_text(const json::object& copy) {
-  std::string text = absl::StrCat("node ", number_at(copy, "process"), " is copying shard ", number_at(copy, "shard"));
-  if (!copy.contains("source")) return text + ": waiting for its turn";
+  const bool has_begun = copy.contains("source");
+  std::string text =
+      absl::StrCat("node ", number_at(copy, "process"), has_begun ? " is copying" : " is waiting to copy", " shard ",
+                   number_at(copy, "shard"));
+  if (!has_begun) return text;
   absl::StrAppend(&text, " from node ", number_at(copy, "source"), ": ", number_at(copy, "bytes") / 1'000'000, " MB");
   if (!copy.contains("percent")) return text;
   const auto left = absl::Seconds(static_cast<std::int64_t>(number_at(copy, "remaining_s")));

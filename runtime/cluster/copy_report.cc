@@ -1,5 +1,8 @@
 #include "runtime/cluster/copy_report.h"
 
+#include <algorithm>
+#include <tuple>
+
 #include "absl/strings/str_cat.h"
 
 namespace chasqui {
@@ -31,6 +34,11 @@ void describe_copies(const NodeReports& reports, api::ClusterStatus& status) {
       copy.set_remaining_s(reported.remaining_s());
     }
   }
+  const auto order = [](const api::ClusterCopy& copy) {
+    return std::tuple(copy.process(), !copy.has_source(), copy.shard());
+  };
+  std::sort(status.mutable_copies()->pointer_begin(), status.mutable_copies()->pointer_end(),
+            [&](const api::ClusterCopy* one, const api::ClusterCopy* other) { return order(*one) < order(*other); });
 }
 
 void add_copy_warnings(const NodeReports& reports, StatusWarnings& warnings) {
@@ -42,9 +50,11 @@ void add_copy_warnings(const NodeReports& reports, StatusWarnings& warnings) {
           {"copy_restarted",
            absl::StrCat(copy.shard()),
            {process.value()},
-           absl::StrCat("The copy of shard ", copy.shard(), " to node ", process.value(), " has started over ", times,
-                        ". If that continues, check the network, and look for log_over_budget in the log of node ",
-                        copy.source(), ". See docs/operating/operations.md.")});
+           absl::StrCat(
+               "The copy of shard ", copy.shard(), " to node ", process.value(), " has started over ", times,
+               ". A restart of its source or a new leader causes that too. If it continues, check the network, "
+               "and look for log_over_budget in the log of node ",
+               copy.source(), ". See docs/operating/operations.md.")});
     }
   }
 }

@@ -207,10 +207,10 @@ const std::vector<KeyRow>& config_key_rows() {
                  "Maximum size of the ballast file, which reserves disk space and is deleted when the disk is nearly "
                  "full. It grows with the store, up to 2 % of the disk. 0 disables it.",
                  &Config::ballast_bytes_max, 0, bytes_max),
-      number_row(
-          "storage.disk_bytes_max",
-          "Disk quota in bytes: the server behaves as if the disk were no larger than this. 0 uses the whole disk.",
-          &Config::disk_bytes_max, 0, bytes_max),
+      number_row("storage.disk_bytes_max",
+                 "Disk size in bytes to plan buffers, reserves and the retained log for. It enforces no quota. 0 is "
+                 "the real size.",
+                 &Config::disk_bytes_max, 0, bytes_max),
       number_row("storage.block_cache_bytes",
                  "Size in bytes of the RocksDB block cache, which keeps recently read rows in memory. The core nodes "
                  "share it equally, with at least 1 MiB each. 0 uses a quarter of the machine's memory or of the "

@@ -172,7 +172,8 @@ class OfflineCheck {
         if (is_direct || files_.moved(key->hash).ok()) {
           ++in_bucket_;
         } else {
-          problem(absl::StrCat(name, "the attachment ", absl::BytesToHexString(key->hash), " is missing"));
+          problem(absl::StrCat(name, "the attachment ", absl::BytesToHexString(key->hash),
+                               " is missing; in a cluster, the node fetches it when it starts"));
         }
       }
       more = page->more;

@@ -1,16 +1,16 @@
 // The shards that nodes are copying from each other.
 import type { JSX } from 'preact';
 
-import { age, bytes, count, number } from '../format.js';
+import { age, bytes, number } from '../format.js';
 import { Badge, Panel, Table } from '../ui/elements.js';
 import type { ShardCopy } from './status.js';
 
 function progress({ source, percent, bytes: received }: ShardCopy): JSX.Element {
   if (source === undefined) return <>Waiting for its turn</>;
-  if (percent === undefined) return <>{bytes(received)}</>;
+  if (percent === undefined) return <>{bytes(received)} received</>;
   return (
     <>
-      {number(percent)}%<small>{bytes(received)}</small>
+      {number(percent)}%<small>{bytes(received)} received</small>
     </>
   );
 }
@@ -18,12 +18,12 @@ function progress({ source, percent, bytes: received }: ShardCopy): JSX.Element 
 export function Copies({ copies }: { copies: ShardCopy[] }): JSX.Element | null {
   if (copies.length === 0) return null;
   return (
-    <Panel title="Copies" text="A replica votes once it has copied its shard and caught up.">
+    <Panel title="Copies" text="Until its copy is complete, a node cannot stand in for another one that stores the shard.">
       <Table
         label="Copies"
         rows={copies.map((copy) => ({ ...copy, id: `${String(copy.process)}-${String(copy.shard)}` }))}
         columns={{
-          Shard: ({ shard }) => `Shard ${String(shard)}`,
+          Shard: ({ shard }) => String(shard),
           To: ({ process, source }) => (
             <>
               Node {process}
@@ -34,7 +34,7 @@ export function Copies({ copies }: { copies: ShardCopy[] }): JSX.Element | null 
           'Time left': ({ remaining_s }) =>
             remaining_s === undefined ? 'Unknown' : `About ${age(1000 * remaining_s)}`,
           Restarts: ({ restarts }) =>
-            restarts > 0 ? <Badge tone="warning">{count(restarts, 'restart')}</Badge> : 'None',
+            restarts > 0 ? <Badge tone="warning">{number(restarts)}</Badge> : 'None',
         }}
       />
     </Panel>
