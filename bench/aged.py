@@ -12,10 +12,10 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 
-from aged_store import SECONDS_MAX, Age, aged_site, copy_store, fill_once, write_messages
+from aged_store import SECONDS_MAX, Age, aged_site, fill_once, write_messages
 from pyharness import REPOSITORY, processes
 from pyharness.live_chat import LiveChat
-from pyharness.metered_site import Counters, MeteredSite, file_io
+from pyharness.metered_site import Counters, MeteredSite, copy_store, file_io
 from pyharness.proxy import Proxy
 from pyharness.waiting import wait_for
 
@@ -25,7 +25,7 @@ SLACK_BYTES = MB // 2
 
 
 class Run:
-    """Each operation concerns node 3, except that node 4 joins. People chat through nodes 1 and 2."""
+    """Each operation concerns one node, usually node 3. People chat through two others."""
 
     def __init__(self, site: MeteredSite, bucket: Proxy, filler: pathlib.Path, age: Age) -> None:
         self.site, self.bucket, self.filler, self.age = site, bucket, filler, age
@@ -36,7 +36,8 @@ class Run:
     def measure(self, name: str, node: int = 3) -> Iterator[Counters]:
         result = self.results[name] = collections.Counter[str]()
         self.bucket.forwarded, began = [], time.monotonic()
-        with self.site.meter() as costs, LiveChat([self.site.address(1), self.site.address(2)], self.users) as chat:
+        addresses = [self.site.address(other) for other in self.site.nodes if other != node][:2]
+        with self.site.meter() as costs, LiveChat(addresses, self.users) as chat:
             yield result
             self.site.wait_until_replicated(SECONDS_MAX)
         result.update(costs[node], bucket_requests=len(self.bucket.forwarded), p99_ms=round(chat.p99_ms()), refused=len(chat.refusals))
@@ -45,6 +46,17 @@ class Run:
             result.update(others_read_bytes=costs[other]["read_bytes"], others_written_bytes=costs[other]["written_bytes"])
             result.update(store_stalled_ms=costs[other]["store_stalled_ms"])
         print_row(name, result)
+
+    def upgrade(self, new: pathlib.Path) -> None:
+        """Two nodes are upgraded and rolled back, and then all three are upgraded."""
+        old, before = self.site.programs, self.site.admin(1, "cluster")
+        for name, self.site.programs, nodes in (("trial", new, (1, 2)), ("rollback", old, (2, 1)), ("upgrade", new, (1, 2, 3))):
+            for node in nodes:
+                with self.measure(f"{name} of {node}", node):
+                    self.site.restart(node)
+        wait_for("the upgrade is final", lambda: self.site.admin(1, "cluster")["feature_level"] > before["feature_level"])
+        self.site.cluster(1, "verify")
+        assert self.site.admin(1, "cluster")["places"] == before["places"], "the upgrade has moved replicas"
 
     def idle(self) -> None:
         with self.measure("idle"):
@@ -106,10 +118,11 @@ def print_row(name: str, result: Counters) -> None:
 
 def run_at(age: Age, arguments: argparse.Namespace, folder: pathlib.Path) -> dict[str, Counters]:
     store, filler = folder / str(age.messages), arguments.programs / "bench_fill"
-    fill_once(store, arguments.fill_with or arguments.programs, filler, age)
+    first_programs = arguments.fill_with.resolve() if arguments.fill_with else arguments.programs
+    fill_once(store, first_programs, filler, age)
     with tempfile.TemporaryDirectory(dir=folder) as root:
         copy_store(store, pathlib.Path(root))
-        with aged_site(arguments.programs, pathlib.Path(root), age) as (site, bucket):
+        with aged_site(first_programs, pathlib.Path(root), age) as (site, bucket):
             store_bytes = site.table_bytes(3)
             print(f"\n{age.messages:,} messages, {age.conversations:,} conversations, {age.attachments:,} attachments:",
                   f"{store_bytes / MB:.0f} MB on each node")
@@ -117,6 +130,8 @@ def run_at(age: Age, arguments: argparse.Namespace, folder: pathlib.Path) -> dic
             site.start_all()
             site.wait_until_replicated()
             run = Run(site, bucket, filler, age)
+            if arguments.fill_with:
+                run.upgrade(arguments.programs)
             for operation in run.operations():
                 if not arguments.only or operation.__name__ in arguments.only:
                     operation()
@@ -148,7 +163,7 @@ def main() -> None:
     parser.add_argument("--store", type=pathlib.Path, help="keep the filled stores in this folder, or reuse those there")
     parser.add_argument("--only", nargs="+", metavar="OPERATION", help="such as restart or short_outage")
     parser.add_argument("--programs", type=pathlib.Path, default=REPOSITORY / "build/release/bin", help="the folder of the programs")
-    parser.add_argument("--fill-with", type=pathlib.Path, metavar="PROGRAMS", help="fill new stores with another version")
+    parser.add_argument("--fill-with", type=pathlib.Path, metavar="PROGRAMS", help="fill with an older version, and measure the upgrade first")
     arguments = parser.parse_args()
     arguments.programs = arguments.programs.resolve()
     messages = arguments.messages or (5_000 if arguments.small else 500_000)

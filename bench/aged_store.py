@@ -46,6 +46,7 @@ def aged_site(programs: pathlib.Path, root: pathlib.Path, age: Age) -> Iterator[
     with contextlib.chdir(root), MeteredSite(programs, root, 3, 6 if age.is_small else 64, 1, **limits) as site:
         with minio(site) as s3, Proxy(s3.removeprefix("http://"), http=True) as bucket:
             site.disk_bytes_max = site.disk_bytes_max if age.is_small else 0
+            site.command_seconds = SECONDS_MAX
             site.extra_config = f'[media]\nobject_store = "http://{bucket.address}/media"\nobject_store_keys = "s3.keys"\n'
             if (root / "cluster-id").exists():
                 site.cluster_id = (root / "cluster-id").read_text()
@@ -105,15 +106,3 @@ def fill_once(store: pathlib.Path, programs: pathlib.Path, filler: pathlib.Path,
         _fill(site, filler, age)
     options.write_text(wanted)
     print(f"Filled in {time.monotonic() - began:.0f} s", flush=True)
-
-
-def copy_store(store: pathlib.Path, folder: pathlib.Path) -> None:
-    """Table files never change, so they are linked."""
-
-    def copy(source: str, target: str) -> None:
-        if source.endswith(".sst"):
-            os.link(source, target)
-        else:
-            shutil.copy2(source, target)
-
-    shutil.copytree(store, folder, copy_function=copy, ignore=shutil.ignore_patterns("*.sock"), dirs_exist_ok=True)

@@ -7,12 +7,15 @@ import contextlib
 import http.client
 import json
 import os
+import pathlib
 import re
+import shutil
 import signal
 import time
 
+from pyharness.deployment import DAY
 from pyharness.live_chat import LiveChat, post_message, provision
-from pyharness.metered_site import MeteredSite
+from pyharness.metered_site import MeteredSite, copy_store
 from pyharness.scenarios import main, manual_scenario, scenario
 from pyharness.waiting import wait_for
 
@@ -57,23 +60,27 @@ def leave_node_3_behind(site, megabytes):
     return users
 
 
+def expect_smooth_install(site, users):
+    with site.meter() as costs, LiveChat([site.address(1), site.address(2)], users) as chat:
+        site.start(3)
+        site.wait_until_replicated(900)
+        time.sleep(3)
+        wait_for("its compactions have ended", lambda: not site.admin(3, "stats")["compaction_pending_bytes"], 900)
+    print(dict(costs[3]), f"shard: {site.table_bytes(3)} bytes, p99: {chat.p99_ms():.0f} ms, refused: {len(chat.refusals)}", flush=True)
+    assert costs[3]["snapshots"] >= 1 and not chat.refusals
+    assert costs[3]["store_stalled_ms"] == costs[3]["store_behind_ms"] == 0
+    assert costs[3]["written_bytes"] < 1.5 * site.table_bytes(3)
+    site.restart(3)
+    site.command_seconds = 1_800  # The scrub is throttled.
+    site.cluster(1, "verify")
+
+
 @scenario
 def large_install(deploy, megabytes: int = 100):
     """The shard has more tables than level 0 may hold. From 1,000 MB on, the storage settings are the defaults."""
     with deploy(3) as site:
         site.disk_bytes_max = 0 if megabytes >= 1_000 else site.disk_bytes_max
-        users = leave_node_3_behind(site, megabytes)
-        with site.meter() as costs, LiveChat([site.address(1), site.address(2)], users) as chat:
-            site.start(3)
-            site.wait_until_replicated(900)
-            time.sleep(3)
-            wait_for("its compactions have ended", lambda: not site.admin(3, "stats")["compaction_pending_bytes"], 900)
-        print(dict(costs[3]), f"shard: {site.table_bytes(3)} bytes, p99: {chat.p99_ms():.0f} ms, refused: {len(chat.refusals)}")
-        assert costs[3]["snapshots"] >= 1 and not chat.refusals
-        assert costs[3]["store_stalled_ms"] == costs[3]["store_behind_ms"] == 0
-        assert costs[3]["written_bytes"] < 1.5 * site.table_bytes(3)
-        site.restart(3)
-        site.cluster(1, "verify")
+        expect_smooth_install(site, leave_node_3_behind(site, megabytes))
 
 
 @scenario
@@ -121,15 +128,31 @@ def deleted_text_leaves_the_retained_log(deploy):
 
 
 @scenario
-def moved_replica_frees_its_space(deploy):
-    with deploy(3) as site:
+def threads_share_the_budget_of_the_log(deploy):
+    with deploy(3, shards=2, nodes_per_process=2, log_retention_disk_percent=1, log_tails_bytes_max=MB) as site:
         site.start_all()
+        users = provision(site.server(1), 2, "user")
+        site.wait_until_replicated()
+        site.stop(3)
+        fill(site, users, 10)
+        budget = wait_for("a log is dropped", lambda: re.search(r'log_over_budget.*"budget_bytes":(\d+)', site.log(1) + site.log(2)))
+        assert int(budget[1]) == site.disk_bytes_max // 100 // 2
+
+
+@scenario
+def moved_replica_frees_its_space(deploy):
+    """Attachments are otherwise swept every 200 s here, and only if they are a day old."""
+    with deploy(3, file_sweep_ms=200_000) as site:
+        site.start_and_register()
         fill(site, provision(site.server(1), 2, "user"), 40)
+        pathlib.Path("photo").write_bytes(os.urandom(10_000))
+        site.user(1, "send", "ana", "--file", "photo")
+        os.utime(wait_for("node 3 has the attachment", lambda: site.attachments(3))[0], (time.time() - 2 * DAY,) * 2)
         site.grow(4)
         site.wait_until_ready(4)
         assert site.table_bytes(3) > 30 * MB
         site.cluster(1, "drain", 3, "--wait")
-        wait_for("node 3 has freed its space", lambda: site.table_bytes(3) < 8 * MB, 60)
+        wait_for("node 3 has freed its space", lambda: site.table_bytes(3) < 8 * MB and not site.attachments(3), 60)
 
 
 @manual_scenario
@@ -158,6 +181,38 @@ def interrupted_install_and_rollback(deploy, old: str):
         site.start(3)
         fill(site, users, 1)
         site.cluster(1, "verify")
+
+
+@manual_scenario
+def large_install_that_stops_0_3_0(deploy, old: str, megabytes: int = 4_000):
+    """`old` has the programs of 0.3.0. This version recovers the store that they leave, and then does their job from the same start."""
+    with deploy(3) as site:
+        site.disk_bytes_max, site.programs = 0, site.root.joinpath(old).resolve()
+        users = leave_node_3_behind(site, megabytes)
+        site.stop(1, 2)
+        for node in site.nodes:
+            copy_store(site.data(node), site.root / f"saved-{node}")
+        site.start(1, 2)
+        site.wait_until_ready(1, 2)
+        with LiveChat([site.address(1), site.address(2)], users):
+            for attempt in ("start", "restart"):
+                site.start(3)
+                code = site.servers[3].process.wait(900)
+                print(f"after its {attempt}, 0.3.0 exits with {code}: {site.log(3).splitlines()[-1]}", flush=True)
+                assert site.servers.pop(3) and code == 74
+            site.programs = site.own_programs
+            site.start(3)
+            site.wait_until_replicated(900)
+        print(f"this version has recovered that store: {dict(site.counters(3))}", flush=True)
+        site.stop(*site.nodes)
+        site.check(3, 0)
+
+        for node in site.nodes:
+            shutil.rmtree(site.data(node))
+            (site.root / f"saved-{node}").rename(site.data(node))
+        site.start(1, 2)
+        site.wait_until_ready(1, 2)
+        expect_smooth_install(site, users)
 
 
 class Site(MeteredSite):

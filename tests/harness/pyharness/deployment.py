@@ -46,6 +46,7 @@ class Deployment:
         self.host = free_host()
         self.cluster_id = "test"
         self.disk_bytes_max = 900_000_000  # A disk of this size gets table files of 1 MiB. 0 is the server's default.
+        self.command_seconds: float = processes.COMMAND_S_MAX  # after which `run` gives up
         self.environment: dict[str, str] = {}  # additional variables for the servers
         self.wrapper: list[str] = []  # see Server
         self.extra_config = ""  # continues the last table, and may contain {node} for the node's number
@@ -171,7 +172,7 @@ class Deployment:
 
     def run(self, program: str | pathlib.Path, *arguments: object, **options: Any) -> Output:
         """Runs one of the built programs with the options of `processes.run`."""
-        return processes.run(self.programs / program, *arguments, **options)
+        return processes.run(self.programs / program, *arguments, seconds=self.command_seconds, **options)
 
     def cluster(self, node: int, *arguments: object, **options: Any) -> Output:
         return self.run("chasqui", "cluster", *arguments, "--data-dir", self.data(node), **options)

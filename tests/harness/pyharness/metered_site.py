@@ -2,7 +2,9 @@
 
 import collections
 import contextlib
+import os
 import pathlib
+import shutil
 import signal
 import threading
 from collections.abc import Iterator
@@ -27,6 +29,18 @@ def anonymous_memory(pid: int) -> int:
             if line.startswith("RssAnon"):
                 return 1024 * int(line.split()[1])
     return 0
+
+
+def copy_store(store: pathlib.Path, folder: pathlib.Path) -> None:
+    """Table files never change, so they are linked."""
+
+    def copy(source: str, target: str) -> None:
+        if source.endswith(".sst"):
+            os.link(source, target)
+        else:
+            shutil.copy2(source, target)
+
+    shutil.copytree(store, folder, copy_function=copy, ignore=shutil.ignore_patterns("*.sock"), dirs_exist_ok=True)
 
 
 class MeteredSite(BackupSite):

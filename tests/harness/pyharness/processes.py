@@ -8,6 +8,8 @@ import threading
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+COMMAND_S_MAX = 180
+
 _starting = threading.Lock()
 
 
@@ -41,11 +43,11 @@ def running(command: Iterable[object], log: pathlib.Path | None = None, **option
             process.kill()
 
 
-def run(*command: object, code: int | None = 0, text: str = "") -> subprocess.CompletedProcess[str]:
+def run(*command: object, code: int | None = 0, text: str = "", seconds: float = COMMAND_S_MAX) -> subprocess.CompletedProcess[str]:
     """Runs a program with `text` as its input, and checks its exit code unless `code` is None."""
     words = list(map(str, command))
     # Without a session of its own, a client would prompt on the terminal that runs the tests.
-    ran = subprocess.run(words, input=text, capture_output=True, text=True, errors="replace", timeout=180, start_new_session=True)
+    ran = subprocess.run(words, input=text, capture_output=True, text=True, errors="replace", timeout=seconds, start_new_session=True)
     assert code in (None, ran.returncode), f"{words} exited with {ran.returncode}, not {code}: {ran.stdout}{ran.stderr}"
     return ran
 
