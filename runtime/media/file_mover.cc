@@ -231,6 +231,7 @@ void FileMover::look_again() {
   looked_again_at_ = now;
   const Duration window = {2 * looked_each(options_.keep_local_h).ns + stored_within.ns};
   files_.blobs->for_each_moved(clock_ns(CLOCK_REALTIME) - window.ns, [this](const std::string& hash) {
+    if (is_stopping_) return;
     const bool has_all =
         std::ranges::all_of(rows_.of(hash), [this](const FileRow& row) { return has_own_object(row); });
     if (!has_all) objects_.bring_back(hash, [] {});
