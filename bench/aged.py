@@ -22,6 +22,7 @@ from pyharness.waiting import wait_for
 MB = 1_000_000
 # Bounds allow this much more, for heartbeats, live chat and the files that every start reads.
 SLACK_BYTES = MB // 2
+TABLE_BYTES_MAX = 64 << 20
 
 
 class Run:
@@ -137,6 +138,8 @@ def run_at(age: Age, arguments: argparse.Namespace, folder: pathlib.Path) -> dic
                     operation()
     for result in run.results.values():
         result["store_bytes"] = store_bytes
+        # The first read of a table loads its whole index and filter, and a start reads one table of each shard.
+        result["metadata_bytes"] = min(store_bytes, site.shards * TABLE_BYTES_MAX) // 80
     return run.results
 
 
@@ -153,7 +156,8 @@ def bounds(young: dict[str, Counters], old: dict[str, Counters]) -> Iterator[tup
             yield f"replaced disk at {size}: bytes written", disk["written_bytes"], 1.5 * disk["store_bytes"] + 40 * SLACK_BYTES
     for name in ("restart", "short outage"):
         for key in ("read_bytes", "written_bytes", "peer_received_bytes", "bucket_requests") if name in old else ():
-            yield f"{name} at 10 N: {key}", old[name][key], 1.5 * young[name][key] + (20 if key == "bucket_requests" else SLACK_BYTES)
+            slack = {"bucket_requests": 20, "read_bytes": SLACK_BYTES + old[name]["metadata_bytes"]}.get(key, SLACK_BYTES)
+            yield f"{name} at 10 N: {key}", old[name][key], 1.5 * young[name][key] + slack
 
 
 def main() -> None:
