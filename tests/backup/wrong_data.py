@@ -138,7 +138,7 @@ def wrong_data_of_a_replaced_majority(site):
     site.stop(*site.nodes)
     recover(site, 3)
     start_and_await_hold(site, 1, 2)
-    wait_for_warning(site, "has replaced its cluster", 1, 2)
+    wait_for_warning(site, "This node does not serve, because a recovery or a restore has replaced its cluster", 1, 2)
     site.stop(1)
     assert "chasqui cluster invite" in site.cluster(1, "advise", "--config", site.write_config(1)).stdout
     os.rename(site.data(1), "old-1")
