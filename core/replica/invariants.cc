@@ -38,6 +38,8 @@ void RaftGroup::check_invariants() const {
   CHASQUI_ASSERT(!is_leader() || raft_.voted_for == raft_.id, "who leads has voted for itself");
   CHASQUI_ASSERT(!is_quiesced() || (leader() && delivered_ == tail_.last()),
                  "a quiesced replica has a leader and has committed its whole log");
+  CHASQUI_ASSERT(votes_.empty() || (raft_.state == RAFT_CANDIDATE && raft_.voted_for == raft_.id),
+                 "only a candidate that has stood in this term collects votes (rule 29)");
   CHASQUI_ASSERT(!term_begin_ || is_leader(), "the beginning of a term is its leader's");
   CHASQUI_ASSERT(term_begin_ <= tail_.last(), "and stands in the log");
   CHASQUI_ASSERT(!install_written_ || installing_, "an install ends after it has begun");

@@ -133,7 +133,7 @@ void RaftGroup::start_library(Outputs& out) {
 // ------------------------------------------------------------------------------------------------------------ events
 
 void RaftGroup::timeout(Now now, Outputs& out) {
-  if (!running() || is_quiesced()) return;
+  if (!running() || is_quiesced() || waits_for_disk()) return;
   now_ = now;
   clock_.advance(now.mono);
   // Rule 20: a spurious one on a leader sends every follower back to probe and resends its window.
@@ -278,7 +278,9 @@ void RaftGroup::appended(Now now, std::uint64_t count, Outputs& out) {
   if (phase_ == Phase::Stopped || phase_ == Phase::New) return;
   now_ = now;
   clock_.advance(now.mono);
+  const bool has_waited = waits_for_disk();
   const WriteQueue::Synced synced = writes_.sync(count);
+  if (has_waited && !waits_for_disk()) resume_election_timer();
   fence_.release(writes_.synced(), out.messages);  // rule 1; before anything newer
   if (phase_ == Phase::Starting) {
     if (writes_.synced() >= start_write_) start_library(out);
@@ -344,7 +346,7 @@ bool RaftGroup::compact(Now now, RaftIndex index, std::uint64_t trailing, Output
 // ------------------------------------------------------------------------------------------------------------- state
 
 MonoTime RaftGroup::deadline() const {
-  if (!running() || is_quiesced()) return MonoTime::never();
+  if (!running() || is_quiesced() || waits_for_disk()) return MonoTime::never();
   // The library wants to look at its quorum each election timeout. An only server has nobody to lose: its timeout would
   // set that timer back and do nothing else (timeout.c:timeoutLeader), so it sleeps until something comes.
   if (is_only_server()) return MonoTime::never();

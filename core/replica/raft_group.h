@@ -225,6 +225,11 @@ class RaftGroup {
   [[nodiscard]] bool goes_before_us(const peer::RaftMessage& request) const;
   [[nodiscard]] bool may_speak(ReplicaId from, bool answers) const;
 
+  // raft_group_election.cc
+  [[nodiscard]] bool waits_for_disk() const;
+  void resume_election_timer();
+  void count_vote(ReplicaId voter);
+
   // raft_group_backlog.cc
   [[nodiscard]] RaftIndex match_of(ReplicaId peer) const;       // 0: unknown
   [[nodiscard]] bool library_serves(RaftIndex position) const;  // a follower whose log ends there
@@ -282,6 +287,7 @@ class RaftGroup {
   raft_time submitted_ = 0;       // last SUBMIT
   bool answering_stale_ = false;  // the message under way is of an older term (rule 8)
   bool gives_way_ = false;        // to another candidate, until the next timeout (rule 26)
+  std::set<ReplicaId> votes_;     // for this candidate in its term, including its own; empty if it has not stood in it
   struct {
     ReplicaId leader;
     RaftTerm term;

@@ -43,6 +43,8 @@ void RaftGroup::receive(Now now, const peer::RaftMessage& message, Outputs& out)
     case peer::RaftMessage::kVote: receive_vote(message, out); break;
     case peer::RaftMessage::kVoteResult:
       if (gives_way_ && message.vote_result().pre_vote() && message.vote_result().granted()) break;
+      if (message.vote_result().granted() && !message.vote_result().pre_vote() && RaftTerm(message.term()) == term())
+        count_vote(ReplicaId(message.from()));
       // Rule 9: in any other state the library reads a candidate's field out of another state's bytes.
       if (raft_.state == RAFT_CANDIDATE || !rules_->votes_only_while_candidate) receive_plain(message, out);
       break;
@@ -96,6 +98,7 @@ void RaftGroup::receive_vote(const peer::RaftMessage& message, Outputs& out) {
   const bool disrupts = message.vote().disrupt_leader() || may_disrupt();
   const bool is_deaf = now_.mono - started_ < milliseconds(settings_.election_timeout_ms) && !disrupts;
   if (is_deaf && !CHASQUI_CANARY("restarted_votes_at_once")) return;
+  if (message.vote().pre_vote() && waits_for_disk()) return;  // rule 28
   if (goes_before_us(message)) gives_way_ = true;
   // Rule 12: a standby votes, since it may be a voter in a change that it has not received. One vote per term and the
   // log check remain. The library asks our own role: it is a voter's for the length of this step.

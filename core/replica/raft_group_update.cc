@@ -35,6 +35,9 @@ void RaftGroup::absorb(const raft_update& update, Offered offered, Outputs& out)
   if ((update.flags & update_snapshot) != 0) begin_install(update, out);
   if ((update.flags & update_state) != 0 || hard_state) {
     lease_.reset();
+    votes_.clear();
+    if (hard_state && raft_.state == RAFT_CANDIDATE && !raft_.candidate_state.in_pre_vote)
+      votes_.insert(settings_.self);
     lagging_.clear();
     inherited_floor_ = std::max(retention_.floor(), retention_.base());
     wake(now_);

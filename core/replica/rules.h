@@ -32,6 +32,8 @@ struct Rules {
   bool check_snapshots = true;             // 23
   bool check_messages = true;              // 24
   bool ask_again_first = true;             // 25
+  bool wait_for_own_vote = true;           // 28
+  bool count_late_votes = true;            // 29
   bool disrupt_silent_leaders = true;      // Failover: a vote for another once the leader was silent long enough
   friend bool operator==(const Rules&, const Rules&) = default;
 };

@@ -24,6 +24,8 @@ class SendFence {
     fence_ = write;
   }
 
+  [[nodiscard]] bool is_raised(std::uint64_t synced) const { return fence_ > synced; }
+
   void send(peer::RaftMessage message, std::uint64_t synced, std::vector<peer::RaftMessage>& out) {
     if (waiting_.empty() && fence_ <= synced) {
       out.push_back(std::move(message));
