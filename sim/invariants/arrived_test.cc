@@ -90,7 +90,7 @@ TEST(Arrived, presence_may_be_old_for_ten_seconds_after_a_cut) {
   EXPECT_GT(wrong_after(10 * second), 0U);
 }
 
-TEST(Arrived, a_sender_far_behind_the_marks_of_a_group_has_to_ask) {
+TEST(Arrived, a_sender_far_behind_the_marks_of_a_group_is_told_too) {
   const ConversationId club = ConversationId::group(ana, 1);
   const auto unheard = [&club](std::uint64_t later_messages) {
     std::vector<LoggedCommand> log;
@@ -110,7 +110,7 @@ TEST(Arrived, a_sender_far_behind_the_marks_of_a_group_has_to_ask) {
     return found(32, log, {{60 * second, TicksListed{0, anas, ana, club, beto, head, Seq(), Seq()}}});
   };
   EXPECT_GT(unheard(255), 0U);
-  EXPECT_EQ(unheard(256), 0U);
+  EXPECT_GT(unheard(256), 0U);
 }
 
 TEST(Files, a_copy_that_is_destroyed_counts_for_a_minute) {

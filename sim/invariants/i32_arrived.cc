@@ -11,7 +11,6 @@ namespace {
 
 // A setting holds at once, but what was told before it stands, and what it lets through comes with the next question.
 constexpr Time setting_known_after = 70 * second;
-constexpr Time told_together = 2 * second;
 
 }  // namespace
 
@@ -57,31 +56,6 @@ void Arrived::invitation(Time at, const InvitationListed& fact) {
   });
 }
 
-// Senders are looked for among the last events below the highest of the marks that are told together.
-bool Arrived::is_far_behind(const ConversationId& group, Seq own, Time at) const {
-  const auto is_far_ahead = [&](const Moved& moved) {
-    return moved.at + told_together >= at && moved.at <= at + told_together &&
-           std::max(moved.delivered, moved.read).value() >= own.value() + bounds::receipt_events_max;
-  };
-  for (auto it = marks_.lower_bound({group, UserId()}); it != marks_.end() && it->first.first == group; ++it) {
-    if (std::ranges::any_of(it->second, is_far_ahead)) return true;
-  }
-  return false;
-}
-
-// Members of a group hear of a mark only as it passes what they wrote; the two of a direct conversation of each move.
-bool Arrived::may_be_untold(const ConversationId& conversation, UserId user, Seq own) const {
-  const auto moves = marks_.find({conversation, user});
-  if (moves == marks_.end() || !conversation.is_group()) return false;
-  const auto passes = [&](Seq Moved::* mark) {
-    const auto passing = std::find_if(moves->second.begin(), moves->second.end(),
-                                      [&](const Moved& moved) { return moved.*mark >= own; });
-    if (passing == moves->second.end()) return false;
-    return is_far_behind(conversation, own, passing->at);
-  };
-  return passes(&Moved::delivered) || passes(&Moved::read);
-}
-
 // The watermarks that have had enough time to arrive.
 Model::Marks Arrived::due_marks(Time at, const TicksListed& fact) const {
   if (fact.is_final) return model_.marks_told(fact.conversation, fact.other);
@@ -105,7 +79,7 @@ void Arrived::ticks(Time at, const TicksListed& fact) {
   Seq own = std::min(fact.taken, model_.head(fact.conversation));
   while (own && model_.event(fact.conversation, own)->sender != fact.user) own = Seq(own.value() - 1);
   if (own && fact.conversation.is_group() && !are_told_each(fact, own)) return;
-  if (!own || may_be_untold(fact.conversation, fact.other, own)) return;
+  if (!own) return;
   const Model::Marks told = due_marks(at, fact);
   const bool hears_of_reading =
       !model_.accounts().settings(fact.user).reads_private && !changed_at_.contains(fact.user);

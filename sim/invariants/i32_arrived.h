@@ -26,8 +26,6 @@ class Arrived : public Invariant {
   void presence(Time at, const PresenceListed& fact);
   void invitation(Time at, const InvitationListed& fact);
 
-  [[nodiscard]] bool is_far_behind(const ConversationId& group, Seq own, Time at) const;
-  [[nodiscard]] bool may_be_untold(const ConversationId& conversation, UserId user, Seq own) const;
   [[nodiscard]] Model::Marks due_marks(Time at, const TicksListed& fact) const;
 
   struct Moved {

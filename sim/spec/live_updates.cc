@@ -78,9 +78,14 @@ void LiveUpdates::check_marks(const State& state, const Account& reader, const M
   const Marks before = std::exchange(earlier->second, marks);
   if (const auto received = received_marks_.extract(member)) {
     const Marks& told = received.mapped();
-    return require(told.delivered == marks.delivered && told.read == marks.read, reader.handle(), " gets the receipt ",
-                   told.delivered.value(), "/", told.read.value(), " of ", state.accounts.at(user).handle(),
-                   " instead of ", marks.delivered.value(), "/", marks.read.value());
+    // A watermark can move twice in a step. In a group, the second move is pushed only if it passes an own event.
+    const auto is_current = [&](Seq earlier_seq, Seq told_seq, Seq seq) {
+      return told_seq == seq || (id.is_group() && earlier_seq < told_seq && told_seq < seq &&
+                                 !passes_event_of(state, id, reader.id, told_seq, seq));
+    };
+    return require(is_current(before.delivered, told.delivered, marks.delivered) && told.read == marks.read,
+                   reader.handle(), " gets the receipt ", told.delivered.value(), "/", told.read.value(), " of ",
+                   state.accounts.at(user).handle(), " instead of ", marks.delivered.value(), "/", marks.read.value());
   }
   if (is_new || (id.is_group() && user == reader.id)) return;
   // A lost receipt is repeated only if the session waits for it.

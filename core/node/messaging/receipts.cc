@@ -104,8 +104,11 @@ void Receipts::ask_marks(Now now, const gateway::Request& in, Outputs& out) {
 void Receipts::marks_moved(Now now, Shard& shard, const shard::MarksMoved& moved, Outputs& out) {
   if (moved.conversation.is_group()) {
     // A group's own devices hear of what is read by the index, as of all conversations.
-    const Seq above = std::min(moved.delivered_before, moved.read_told_before);
-    const fanout::GroupReceipts::Moved passed{moved.user, above, std::max(moved.delivered, moved.read_told)};
+    const bool is_delivered = moved.delivered > moved.delivered_before;
+    const bool is_read = moved.read_told > moved.read_told_before;
+    if (!is_delivered && !is_read) return;
+    const fanout::GroupReceipts::Moved passed{moved.user, is_read ? moved.read_told_before : moved.delivered_before,
+                                              is_delivered ? moved.delivered : moved.read_told};
     if (!shard.leading->receipts.add(moved.conversation, passed, now))
       tell_unqueued(now, shard, {moved.conversation, {passed}}, out);
     shards_.touch(shard.id);
@@ -237,13 +240,24 @@ void Receipts::tell_senders(Now now, const fanout::GroupReceipts::Due& due, cons
   const auto marks = parsed_or_empty<state::GroupMarks>(done, 1);
   std::size_t counted = 0;
   std::map<std::string, std::pair<client::GroupReceipts, std::vector<UserId>>> alike;
-  for (const auto& [sender, own] : passed_senders(due, group, done.results[2])) {
+  const ShardId source = router_.of_conversation(due.group).shard;
+  const auto senders = passed_senders(due, group, done.results[2]);
+  if (done.results[2].more) {  // Any other member may have sent one of the events that were not read.
+    for (const state::Member& member : group.members()) {
+      if (!senders.contains(UserId(member.user()))) losses_.lost(now, UserId(member.user()), source);
+    }
+  }
+  for (const auto& [sender, own] : senders) {
     const state::Member& reader = *shard::find_member(group, sender);
     client::GroupReceipts told;
     told.set_conversation(due.group.str());
     if (shard::is_counted(group)) {
       for (const Seq seq : own) {
-        if (!shard::is_told(reader, seq) || ++counted > bounds::receipt_counted_max) continue;
+        if (!shard::is_told(reader, seq)) continue;
+        if (++counted > bounds::receipt_counted_max) {
+          if (told.counts().empty()) losses_.lost(now, sender, source);
+          break;
+        }
         *told.add_counts() = shard::counted_receipts(group, marks, reader, seq);
       }
     } else {
@@ -264,7 +278,7 @@ void Receipts::tell_senders(Now now, const fanout::GroupReceipts::Due& due, cons
   }
   for (const auto& [bytes, told] : alike) {
     CHASQUI_MARK("group_receipts_told");
-    tell_group(now, router_.of_conversation(due.group).shard, told.second, told.first, out);
+    tell_group(now, source, told.second, told.first, out);
   }
 }
 

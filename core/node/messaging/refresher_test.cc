@@ -215,6 +215,32 @@ TEST_P(Repairs, without_a_fault_a_receipt_costs_only_a_confirmation) {
   EXPECT_EQ(notices, 0);
 }
 
+TEST_P(Repairs, a_receipt_reaches_a_message_behind_hundreds_of_others) {
+  for (std::uint64_t outbox_seq = 2; outbox_seq < 302; ++outbox_seq)
+    send(reader, testing::text_frame(outbox_seq, chat, "mas"));
+  send(reader, testing::ack(chat, 303));
+  world.run_for(seconds(10));
+  EXPECT_EQ(seen_by(sender), Marks(303, 303));
+
+  int notices = 0;
+  drop_if([&](const Frame& frame) {
+    notices += frame.receipts().losses_size();
+    return false;
+  });
+  send(reader, testing::text_frame(302, chat, "fin"));
+  client::ClientFrame delivered = testing::ack(chat, 304);
+  delivered.mutable_ack()->clear_read_seq();
+  send(sender, delivered);
+  world.run_for(seconds(10));
+  const int after_catching_up = std::exchange(notices, 0);
+  EXPECT_LE(after_catching_up, 2);
+  send(reader, testing::text_frame(303, chat, "otra"));
+  delivered.mutable_ack()->set_delivered_seq(305);
+  send(sender, delivered);
+  world.run_for(seconds(10));
+  EXPECT_EQ(notices, 0) << "a member who never reads must not cause a refresh with each delivery";
+}
+
 TEST_P(Repairs, a_leader_gets_only_a_few_refreshes_at_a_time) {
   constexpr std::size_t watchers = 20;
   for (std::size_t i = 0; i < watchers; ++i) {
