@@ -140,6 +140,12 @@ absl::Status LedgerFile::verify() {
   return verify_prefix(file, path_, bytes, crc);
 }
 
+absl::Status LedgerFile::verify_presence() {
+  const std::lock_guard lock(mutex_);
+  Fd file;
+  return exists_ ? open_unchanged(file) : absl::OkStatus();
+}
+
 absl::Status LedgerFile::rewrite() {
   const std::lock_guard lock(mutex_);
   if (!exists_) return absl::OkStatus();
@@ -201,6 +207,13 @@ absl::Status FileLedger::verify() {
     first_error.Update(status);
   }
   return first_error;
+}
+
+absl::Status FileLedger::verify_presence() {
+  for (const std::shared_ptr<LedgerFile>& entry : all_files()) {
+    if (absl::Status status = entry->verify_presence(); absl::IsDataLoss(status)) return status;
+  }
+  return absl::OkStatus();
 }
 
 absl::Status FileLedger::rewrite_damaged() {

@@ -54,6 +54,8 @@ class LedgerFile {
   // Returns DataLoss if the file is missing, unreadable or not as written. Any other error means that the check did not
   // finish.
   [[nodiscard]] absl::Status verify();
+  // Like verify(), but reads nothing. It finds only a file that was deleted, truncated or replaced.
+  [[nodiscard]] absl::Status verify_presence();
   // Replaces the file atomically with the copy. Returns FailedPrecondition if there is no copy.
   [[nodiscard]] absl::Status rewrite();
 
@@ -82,6 +84,8 @@ class FileLedger {
 
   // Verifies all files, and returns the first damage or, if there is none, the first other error.
   [[nodiscard]] absl::Status verify();
+  // Returns the first damage that LedgerFile::verify_presence() finds. It is cheap enough for every few seconds.
+  [[nodiscard]] absl::Status verify_presence();
   // Rewrites every damaged file of which there is a copy. Returns the first error.
   [[nodiscard]] absl::Status rewrite_damaged();
 

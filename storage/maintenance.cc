@@ -18,6 +18,11 @@ namespace {
 
 constexpr char repairable_payload[] = "chasqui/repairable";
 
+absl::Status as_repairable(absl::Status status) {
+  if (absl::IsDataLoss(status)) status.SetPayload(repairable_payload, absl::Cord());
+  return status;
+}
+
 std::vector<rocksdb::LiveFileMetaData> live_tables(const RocksDb& rocks, rocksdb::ColumnFamilyHandle* family) {
   std::vector<rocksdb::LiveFileMetaData> tables;
   rocks.db().GetLiveFilesMetaData(&tables);
@@ -116,9 +121,11 @@ absl::Status verify_store_files(const RocksDb& rocks, const Throttle& throttle) 
       if (!throttle(table.size)) return absl::CancelledError("the check was cancelled");
     }
   }
-  absl::Status status = rocks.ledger()->verify();
-  if (absl::IsDataLoss(status)) status.SetPayload(repairable_payload, absl::Cord());
-  return status;
+  return as_repairable(rocks.ledger()->verify());
+}
+
+absl::Status verify_presence(const RocksDb& rocks) {
+  return as_repairable(rocks.ledger()->verify_presence());
 }
 
 bool is_repairable(const absl::Status& damage) {

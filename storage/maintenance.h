@@ -17,6 +17,8 @@ using Throttle = std::function<bool(std::uint64_t bytes)>;
 // the files in the ledger (file_ledger.h). Returns DataLoss with the name of the first damaged file. Any other error
 // means that the check did not finish.
 [[nodiscard]] absl::Status verify_store_files(const RocksDb& rocks, const Throttle& throttle);
+// Finds a deleted, truncated or replaced WAL or manifest without reading it. Returns OK or repairable damage.
+[[nodiscard]] absl::Status verify_presence(const RocksDb& rocks);
 
 // Whether `damage`, a result of verify_store_files(), concerns only files whose contents are still in memory. That is
 // true of all files except the tables.

@@ -16,6 +16,7 @@ namespace {
 constexpr char maintenance_file[] = "MAINTENANCE";
 // After a crash, the age of the saved clock counts as downtime, so this is well below clock_jump_ms_max.
 constexpr Duration maintenance_saved_every = seconds(120);
+constexpr Duration maintenance_watch_interval = seconds(5);
 constexpr Duration maintenance_retry_after = seconds(3'600);
 
 state::Maintenance read_maintenance(const storage::NodeStore& store) {
@@ -78,6 +79,24 @@ void StoreMaintenance::start() {
   is_started_ = true;
   if (record_.trusted_ms() == 0) storage::write_file(store_.directory(), maintenance_file, serialize()).IgnoreError();
   wait(seconds(2));
+  watch_files(maintenance_watch_interval);
+}
+
+// Writes to a deleted WAL succeed, but a crash loses them. This uses `writer_`, because a check can take hours.
+void StoreMaintenance::watch_files(Duration delay) {
+  const auto look = [this] {
+    const absl::Status damage = storage::verify_presence(store_.rocks());
+    if (!damage.ok()) log_store_damage(damage, repair_and_advise(store_.rocks(), damage));
+    const bool is_intact = damage.ok() || storage::verify_presence(store_.rocks()).ok();
+    boost::asio::post(io_, [this, is_damaged = !damage.ok(), is_intact] {
+      if (is_damaged) owner_.input(DiskChecked{.is_store_damaged = true});
+      watch_files(is_intact ? maintenance_watch_interval : seconds(60));
+    });
+  };
+  watch_timer_.expires_after(std::chrono::nanoseconds(delay.ns));
+  watch_timer_.async_wait([this, look](boost::system::error_code cancelled) {
+    if (!cancelled && is_started_ && !writer_.submit(look)) watch_files(maintenance_watch_interval);
+  });
 }
 
 void StoreMaintenance::stop() {

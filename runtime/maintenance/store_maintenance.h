@@ -2,9 +2,10 @@
 //
 //   check  verifies the checksums of all files of the store, every scrub_interval_ms or on request, and repairs
 //          those whose contents are still in memory
+//   watch  looks every five seconds whether another program has deleted or truncated a WAL, and repairs that
 //   purge  removes deleted content from logs and tables, every purge_interval_ms
 //
-// The file MAINTENANCE holds their dates and the clock record. Without it, both jobs count from the store's creation.
+// The file MAINTENANCE holds their dates and the clock record. Without it, they count from the store's creation.
 // All methods belong to the reactor's thread.
 #pragma once
 
@@ -55,6 +56,7 @@ class StoreMaintenance {
  private:
   void start_due_job();
   void wait(Duration time);
+  void watch_files(Duration delay);
   // Runs `job` on the background thread, and then `done` on the reactor's.
   void run(std::function<absl::Status()> job, std::function<void(const absl::Status&)> done);
   [[nodiscard]] absl::Status verify_files();
@@ -71,6 +73,7 @@ class StoreMaintenance {
   std::int64_t purge_began_ms_ = 0;  // 0: no purge is running
   MonoTime retry_at_;                // after a job has failed
   boost::asio::steady_timer timer_;
+  boost::asio::steady_timer watch_timer_{io_};
   IoThrottle throttle_;
   Worker worker_{1, 8};
   Worker writer_{1, 8};
