@@ -149,16 +149,16 @@ std::string PeerTls::authority() const {
   return pem;
 }
 
-std::optional<std::int64_t> PeerTls::expires_s() const {
+std::optional<Expiry> PeerTls::expiry() const {
   if (known_ == Known::ByKey) return std::nullopt;
   return chain_expiry_of(context_.get());
 }
 
-std::optional<std::int64_t> PeerTls::authority_expires_s() const {
+std::optional<Expiry> PeerTls::authority_expiry() const {
   const std::vector<X509*> trusted = trusted_by(context_.get());
   if (trusted.empty()) return std::nullopt;
   const auto rank = [own = SSL_CTX_get0_certificate(context_.get())](X509* authority) {
-    return std::pair(X509_check_issued(authority, own) == X509_V_OK, expiry_of(authority));
+    return std::pair(X509_check_issued(authority, own) == X509_V_OK, expiry_of(authority).at_s);
   };
   return expiry_of(*std::ranges::max_element(trusted, {}, rank));
 }

@@ -46,10 +46,10 @@ class PeerTls {
 
   // Returns the Unix time at which this process's certificate or a part of its chain expires. Returns nullopt for a
   // process that is known by its key, because its peers ignore the dates.
-  [[nodiscard]] std::optional<std::int64_t> expires_s() const;
+  [[nodiscard]] std::optional<Expiry> expiry() const;
   // Returns the Unix time at which the CA expires, or nullopt if none is trusted. Of several trusted CAs, the issuer of
   // this process's certificate counts. If none is the issuer, the CA that expires last counts.
-  [[nodiscard]] std::optional<std::int64_t> authority_expires_s() const;
+  [[nodiscard]] std::optional<Expiry> authority_expiry() const;
   // Returns FailedPrecondition if a peer that trusts the same CAs would reject this process's certificate now.
   [[nodiscard]] absl::Status verify_own() const;
 

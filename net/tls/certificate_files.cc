@@ -175,18 +175,23 @@ absl::Status check_dates(const std::string& certificate_file) {
   return absl::OkStatus();
 }
 
-std::int64_t expiry_of(const X509* certificate) {
-  std::tm utc{};
-  return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &utc) == 1 ? timegm(&utc) : 0;
+Expiry expiry_of(const X509* certificate) {
+  const auto unix_time = [](const ASN1_TIME* time) -> std::int64_t {
+    std::tm utc{};
+    return ASN1_TIME_to_tm(time, &utc) == 1 ? timegm(&utc) : 0;
+  };
+  const std::int64_t at_s = unix_time(X509_get0_notAfter(certificate));
+  return {at_s, at_s - unix_time(X509_get0_notBefore(certificate))};
 }
 
-std::optional<std::int64_t> chain_expiry_of(SSL_CTX* context) {
+std::optional<Expiry> chain_expiry_of(SSL_CTX* context) {
   const X509* own = SSL_CTX_get0_certificate(context);
   if (own == nullptr) return std::nullopt;
-  std::int64_t earliest = expiry_of(own);
+  Expiry earliest = expiry_of(own);
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(context, &chain);
-  for (int i = 0; i < sk_X509_num(chain); i++) earliest = std::min(earliest, expiry_of(sk_X509_value(chain, i)));
+  for (int i = 0; i < sk_X509_num(chain); i++)
+    earliest = std::ranges::min(earliest, expiry_of(sk_X509_value(chain, i)), {}, &Expiry::at_s);
   return earliest;
 }
 

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "net/tls/expiry.h"
 
 namespace chasqui {
 
@@ -23,11 +24,10 @@ namespace chasqui {
 // valid, or not yet, and no client will accept it.
 [[nodiscard]] absl::Status check_dates(const std::string& certificate_file);
 
-// Returns the Unix time at which `certificate` expires, or 0 if its date is unreadable.
-[[nodiscard]] std::int64_t expiry_of(const X509* certificate);
+[[nodiscard]] Expiry expiry_of(const X509* certificate);
 
 // Returns the earliest expiry of the context's own certificate and its chain, or nullopt if it has no certificate.
-[[nodiscard]] std::optional<std::int64_t> chain_expiry_of(SSL_CTX* context);
+[[nodiscard]] std::optional<Expiry> chain_expiry_of(SSL_CTX* context);
 
 // As "2026-12-18 06:30 UTC".
 [[nodiscard]] std::string date_text(const ASN1_TIME* time);

@@ -135,7 +135,7 @@ absl::Status TlsContext::apply_client_rules(SSL_CTX* foreign, const std::string&
   return absl::OkStatus();
 }
 
-std::optional<std::int64_t> TlsContext::expires_s() const {
+std::optional<Expiry> TlsContext::expiry() const {
   return chain_expiry_of(context_.get());
 }
 

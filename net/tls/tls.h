@@ -12,6 +12,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "net/tls/expiry.h"
 
 namespace chasqui {
 
@@ -38,8 +39,8 @@ class TlsContext {
   [[nodiscard]] SslPointer accepting(int descriptor) const;
   [[nodiscard]] SslPointer connecting(int descriptor, const std::string& host) const;
 
-  // Returns the Unix time at which a server's certificate or a part of its chain expires. A client has none.
-  [[nodiscard]] std::optional<std::int64_t> expires_s() const;
+  // Returns when a server's certificate or a part of its chain expires. A client has none.
+  [[nodiscard]] std::optional<Expiry> expiry() const;
 
  private:
   explicit TlsContext(SSL_CTX* context) : context_(context) {}

@@ -249,12 +249,13 @@ groups:
           summary: "The backup's recovery point is held back according to {{ $labels.instance }}; reason: {{ $labels.reason }}"
           action: "Run chasqui cluster status for the details. See docs/operating/backup.md."
           runbook_url: docs/operating/troubleshooting.md#the-backup-is-late
-      # The notice periods are those of the server's own warnings (runtime/cluster/status_warnings.cc).
+      # The notice period depends on the certificate's lifetime. Nodes before version 0.4.0 do not report it.
       - alert: ChasquiCertificateExpiring
         expr: >-
           min by (instance, certificate) (
-            chasqui_certificate_expiry_timestamp_seconds{certificate="client"} - time() < 14 * 86400 or
-            chasqui_certificate_expiry_timestamp_seconds{certificate!="client"} - time() < 30 * 86400)
+            (chasqui_certificate_expiry_timestamp_seconds{certificate="client"} - time() < 14 * 86400 or
+             chasqui_certificate_expiry_timestamp_seconds{certificate!="client"} - time() < 30 * 86400)
+            unless chasqui_certificate_expiry_timestamp_seconds - time() >= chasqui_certificate_notice_seconds)
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -262,7 +263,10 @@ groups:
           action: "Run chasqui cluster status for the date. Renew the certificate and reload the node: see docs/operating/tls.md."
           runbook_url: docs/operating/troubleshooting.md#a-certificate-expires
       - alert: ChasquiCertificateExpiryImminent
-        expr: min by (instance, certificate) (chasqui_certificate_expiry_timestamp_seconds - time()) < 2 * 86400
+        expr: >-
+          min by (instance, certificate) (
+            chasqui_certificate_expiry_timestamp_seconds - time() < 2 * 86400
+            unless chasqui_certificate_expiry_timestamp_seconds - time() >= chasqui_certificate_notice_seconds / 2)
         for: 10m
         labels: {severity: page}
         annotations:

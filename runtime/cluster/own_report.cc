@@ -60,11 +60,12 @@ void report_settings(const Config& config, peer::NodeReport& report) {
   }
 }
 
-void report_certificate(const char* kind, std::optional<std::int64_t> expires_s, peer::NodeReport& report) {
-  if (!expires_s) return;
+void report_certificate(const char* kind, std::optional<Expiry> expiry, peer::NodeReport& report) {
+  if (!expiry) return;
   peer::NodeReport::Certificate& certificate = *report.add_certificates();
   certificate.set_kind(kind);
-  certificate.set_expires_s(*expires_s);
+  certificate.set_expires_s(expiry->at_s);
+  certificate.set_lifetime_s(expiry->lifetime_s);
 }
 
 }  // namespace
@@ -74,10 +75,10 @@ peer::NodeReport make_own_report(const Config& config, const TlsContext* tls, co
   report.set_version(build_version());
   report.set_commit(build_commit());
   report_settings(config, report);
-  if (tls != nullptr) report_certificate("client", tls->expires_s(), report);
+  if (tls != nullptr) report_certificate("client", tls->expiry(), report);
   if (peer_tls != nullptr) {
-    report_certificate("peer", peer_tls->expires_s(), report);
-    report_certificate("peer_ca", peer_tls->authority_expires_s(), report);
+    report_certificate("peer", peer_tls->expiry(), report);
+    report_certificate("peer_ca", peer_tls->authority_expiry(), report);
   }
   return report;
 }

@@ -18,7 +18,7 @@ constexpr std::int64_t warning_day_s = 86'400;
 struct CertificateKind {
   const char* kind;
   const char* name;
-  std::int64_t notice_days;  // as in ChasquiCertificateExpiring (packaging/prometheus/alerts.yml)
+  std::int64_t notice_days_max;
   const char* advice;
 };
 
@@ -33,6 +33,14 @@ constexpr auto certificate_kinds = std::to_array<CertificateKind>({
 
 }  // namespace
 
+// ACME clients and cert-manager renew when a third of the lifetime remains, or earlier.
+std::int64_t certificate_notice_s(const peer::NodeReport::Certificate& certificate) {
+  const auto* kind = std::ranges::find_if(certificate_kinds,
+                                          [&](const CertificateKind& one) { return certificate.kind() == one.kind; });
+  const std::int64_t longest_s = kind == certificate_kinds.end() ? 0 : kind->notice_days_max * warning_day_s;
+  return certificate.lifetime_s() > 0 ? std::min(longest_s, certificate.lifetime_s() / 4) : longest_s;
+}
+
 void add_certificate_warnings(const NodeReports& reports, WallTime now, StatusWarnings& warnings) {
   const std::int64_t now_s = now.ms / 1'000;
   for (const CertificateKind& kind : certificate_kinds) {
@@ -40,7 +48,7 @@ void add_certificate_warnings(const NodeReports& reports, WallTime now, StatusWa
     for (const auto& [process, report] : reports) {
       const auto& certificates = report->certificates();
       const auto found = std::ranges::find(certificates, std::string(kind.kind), &peer::NodeReport::Certificate::kind);
-      if (found == certificates.end() || found->expires_s() >= now_s + kind.notice_days * warning_day_s) continue;
+      if (found == certificates.end() || found->expires_s() >= now_s + certificate_notice_s(*found)) continue;
       const std::string date =
           absl::FormatTime("%Y-%m-%d %H:%M UTC", absl::FromUnixSeconds(found->expires_s()), absl::UTCTimeZone());
       nodes_by_expiry[{date, found->expires_s() <= now_s}].push_back(process.value());

@@ -30,6 +30,9 @@ using NodeReports = std::map<ProcessId, const peer::NodeReport*>;
 
 inline constexpr std::string_view setting_differs_code = "setting_differs";
 
+// Returns how long before its expiry a certificate causes a warning.
+[[nodiscard]] std::int64_t certificate_notice_s(const peer::NodeReport::Certificate& certificate);
+
 // Appends a warning for each certificate that has expired or soon will. Nodes with the same date share one warning.
 void add_certificate_warnings(const NodeReports& reports, WallTime now, StatusWarnings& warnings);
 

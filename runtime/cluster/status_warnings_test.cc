@@ -98,6 +98,18 @@ TEST(StatusWarnings, a_peer_certificate_is_announced_30_days_before_it_expires) 
   EXPECT_EQ(at(40 * day_s).at(0).code, "certificate_expired");
 }
 
+TEST(StatusWarnings, a_short_lived_certificate_causes_no_warning_before_its_routine_renewal) {
+  for (const std::int64_t lifetime_s : {day_s, std::int64_t{160} * 3'600, 45 * day_s, 90 * day_s}) {
+    for (const char* kind : {"client", "peer"}) {
+      peer::NodeReport::Certificate certificate;
+      certificate.set_kind(kind);
+      certificate.set_lifetime_s(lifetime_s);
+      EXPECT_LT(certificate_notice_s(certificate), lifetime_s / 3) << kind;
+      EXPECT_GT(certificate_notice_s(certificate), lifetime_s / 7) << kind;
+    }
+  }
+}
+
 TEST(StatusWarnings, each_backup_problem_becomes_a_warning) {
   const auto messages = [](const char* status) {
     StatusWarnings warnings;

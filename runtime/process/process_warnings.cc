@@ -157,9 +157,12 @@ void ProcessNodes::add_warning_stats(boost::json::object& stats) const {
   stats["build"].emplace_object()[report_.version()].emplace_object()[report_.commit()] = 1;
 
   boost::json::object expiries;
+  boost::json::object notices;
   for (const peer::NodeReport::Certificate& certificate : report_.certificates()) {
     expiries[certificate.kind()] = certificate.expires_s();
+    notices[certificate.kind()] = certificate_notice_s(certificate);
   }
+  stats["certificate_notice_s"] = std::move(notices);
   stats["certificate_expiry_s"] = std::move(expiries);
 
   boost::json::object differences;

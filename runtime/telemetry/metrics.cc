@@ -86,6 +86,8 @@ constexpr Figure all_figures[] = {
     {"chasqui_certificate_expiry_timestamp_seconds", MetricType::Gauge, "certificate_expiry_s", 1, "certificate",
      "Unix time at which a certificate in use expires: client (`tls.certificate`), peer (`cluster.certificate`) or "
      "peer_ca (the cluster's CA). Present only for the certificates that this node depends on."},
+    {"chasqui_certificate_notice_seconds", MetricType::Gauge, "certificate_notice_s", 1, "certificate",
+     "Time before its expiry at which a certificate is overdue for renewal. It depends on the certificate's lifetime."},
     {"chasqui_setting_differs", MetricType::Gauge, "setting_differs", 1, "key, peer",
      "1 for each configuration key that must agree between nodes, and each peer whose value differs from this node's. "
      "Absent while all agree."},

@@ -15,7 +15,7 @@ import subprocess
 import threading
 import time
 import urllib.request
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from pyharness import REPOSITORY
@@ -49,8 +49,14 @@ class Site(Deployment):
             text += f'certificate = "{stem}.pem"\nkey = "{stem}.key"\nca = "{self.etc(node)}/ca.pem"\n'
         return f'{text}[metrics]\nlisten = "{self.host}:{7600 + node}"\n{self.settings.get(node, "")}\n'
 
+    def days_ago(self, days: int) -> list[str]:
+        """Returns the prefix for a command that issues certificates with an earlier date."""
+        return ["/usr/bin/env", f"LD_PRELOAD={self.programs / 'libshifted_clock.so'}", f"CHASQUI_TIME_SHIFT_S={-days * DAY}"]
+
     def issue_certificates(self, days: int, out: str = "certs") -> None:
-        self.run("chasqui", "cluster", "init-certs", "--cluster", "home", "--node", "1,2,3", "--out", out, "--days", days)
+        """Issues certificates for 90 days, of which `days` remain."""
+        self.run(*self.days_ago(90 - days), self.programs / "chasqui", "cluster", "init-certs", "--cluster", "home", "--node", "1,2,3",
+                 "--out", out)
         for node in FOUNDERS:
             self.etc(node).mkdir(exist_ok=True)
             for name in (f"node-{node}.pem", f"node-{node}.key", "ca.pem"):
@@ -83,13 +89,13 @@ class Site(Deployment):
 Deploy = Callable[..., Site]
 
 
-def openssl(*arguments: Any) -> str:
-    return subprocess.run(["openssl", *map(str, arguments)], check=True, capture_output=True, text=True).stdout
+def openssl(*arguments: Any, prefix: Sequence[str] = ()) -> str:
+    return subprocess.run([*prefix, "openssl", *map(str, arguments)], check=True, capture_output=True, text=True).stdout
 
 
-def self_sign(stem: str, name: str, days: int) -> None:
+def self_sign(stem: str, name: str, days: int, prefix: Sequence[str] = ()) -> None:
     openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", days,
-            "-subj", f"/CN={name}", "-keyout", f"{stem}.key", "-out", f"{stem}.pem")
+            "-subj", f"/CN={name}", "-keyout", f"{stem}.key", "-out", f"{stem}.pem", prefix=prefix)
 
 
 def expire(certificate: pathlib.Path, *signer: Any) -> None:
@@ -212,7 +218,7 @@ def expired_certificates(deploy: Deploy) -> None:
 def ca_replacement(deploy: Deploy) -> None:
     with deploy(3) as site:
         os.mkdir("certs")
-        self_sign("certs/ca", "chasqui cluster home", days=20)
+        self_sign("certs/ca", "chasqui cluster home", days=365, prefix=site.days_ago(345))
         site.issue_certificates(days=90)
         site.start_and_register()
         site.grow(4)
@@ -242,7 +248,7 @@ def ca_replacement(deploy: Deploy) -> None:
 @scenario
 def client_certificate(deploy: Deploy) -> None:
     with deploy() as site:
-        self_sign("intermediate", "intermediate", days=13)
+        self_sign("intermediate", "intermediate", days=365, prefix=site.days_ago(352))
         self_sign("server", "localhost", days=90)
         pathlib.Path("chain.pem").write_text(pathlib.Path("server.pem").read_text() + pathlib.Path("intermediate.pem").read_text())
         site.settings[1] = '[tls]\ncertificate = "chain.pem"\nkey = "server.key"'
@@ -252,10 +258,11 @@ def client_certificate(deploy: Deploy) -> None:
         assert site.warnings(1) == [("certificate_expiring", "client", [1])]
         assert site.expiries(1) == {"client": expiry_in("intermediate.pem")}
 
-        self_sign("server", "localhost", days=15)
+        self_sign("server", "localhost", days=6)
         shutil.copy("server.pem", "chain.pem")
         site.servers[1].process.send_signal(signal.SIGHUP)
         wait_for("the metric has the new date", lambda: site.expiries(1) == {"client": expiry_in("server.pem")})
+        assert site.metric(1, "chasqui_certificate_notice_seconds") == {'certificate="client"': 6 * DAY / 4}
         assert site.warnings(1) == []
 
 

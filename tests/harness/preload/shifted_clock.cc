@@ -11,3 +11,13 @@ extern "C" int clock_gettime(clockid_t clock, timespec* time) noexcept {
   if (shift != nullptr) time->tv_sec += std::strtol(shift, nullptr, 10);
   return result;
 }
+
+// OpenSSL dates certificates with time(). It has a variable of its own, so that a shifted server's certificates stay
+// valid.
+extern "C" std::time_t time(std::time_t* out) noexcept {
+  timespec now{};
+  syscall(SYS_clock_gettime, CLOCK_REALTIME_COARSE, &now);
+  if (const char* shift = std::getenv("CHASQUI_TIME_SHIFT_S")) now.tv_sec += std::strtol(shift, nullptr, 10);
+  if (out != nullptr) *out = now.tv_sec;
+  return now.tv_sec;
+}
