@@ -1,20 +1,49 @@
 #include "runtime/base/logging.h"
 
-#include <spdlog/sinks/ansicolor_sink.h>
+#include <spdlog/details/os.h>
+#include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
 #include <boost/json.hpp>
+#include <cstdlib>
 #include <memory>
+#include <mutex>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/base/text.h"
+#include "runtime/base/log_writer.h"
 
 namespace chasqui::logging {
 
 namespace {
 
+class QueuedSink final : public spdlog::sinks::base_sink<std::mutex> {
+ public:
+  LogWriter writer{STDERR_FILENO};
+
+ private:
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    spdlog::memory_buf_t formatted;
+    formatter_->format(message, formatted);
+    std::string line(formatted.data(), formatted.size());
+    if (has_colour_ && message.color_range_end > message.color_range_start) {
+      line.insert(message.color_range_end, "\033[m");
+      line.insert(message.color_range_start, colour_of(message.level));
+    }
+    writer.write(std::move(line));
+  }
+  void flush_() override {}
+  static const char* colour_of(spdlog::level::level_enum level) {
+    if (level >= spdlog::level::warn) return level == spdlog::level::warn ? "\033[33;1m" : "\033[31;1m";
+    return level == spdlog::level::info ? "\033[32m" : "\033[36m";
+  }
+
+  const bool has_colour_ = isatty(STDERR_FILENO) == 1 && spdlog::details::os::is_color_terminal();
+};
+
+std::shared_ptr<QueuedSink> sink;
 std::shared_ptr<spdlog::logger> logger;  // none before start(): then nothing is logged
 bool is_json = false;
 
@@ -59,12 +88,19 @@ std::string text_line(std::string_view sentence, std::initializer_list<Field> fi
 
 void start(std::string_view format, std::string_view level) {
   is_json = format == "json" || (format == "auto" && isatty(STDERR_FILENO) == 0);
-  auto sink = std::make_shared<spdlog::sinks::ansicolor_stderr_sink_mt>();
+  sink = std::make_shared<QueuedSink>();
   logger = std::make_shared<spdlog::logger>("chasqui", sink);
   logger->set_pattern(is_json ? R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l",%v})" : "%H:%M:%S.%e %^%-5l%$ %v",
                       is_json ? spdlog::pattern_time_type::utc : spdlog::pattern_time_type::local);
   logger->set_level(spdlog::level::from_str(std::string(level)));
-  logger->flush_on(spdlog::level::debug);
+  std::atexit([] { sink->writer.flush(); });
+}
+
+absl::Status check() {
+  if (!sink) return absl::OkStatus();
+  if (const std::uint64_t dropped = sink->writer.take_dropped(); dropped > 0)
+    log(Level::Warn, "log lines were dropped, because the log could not be written", {{"lines", dropped}});
+  return sink->writer.health();
 }
 
 bool is_on(Level level) {
@@ -84,9 +120,7 @@ std::string short_id(std::uint64_t id) {
 void log_fatal(std::string_view sentence, const absl::Status& status) {
   log(Level::Error, sentence,
       {{"code", std_view(absl::StatusCodeToString(status.code()))}, {"reason", std_view(status.message())}});
-  if (logger) {
-    logger->flush();
-  }
+  if (sink) sink->writer.flush();
 }
 
 }  // namespace chasqui::logging

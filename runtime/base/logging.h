@@ -19,6 +19,8 @@ enum class Level : std::uint8_t { Debug, Info, Warn, Error };
 // format: auto, text, json. level: debug, info, warn, error.
 void start(std::string_view format, std::string_view level);
 [[nodiscard]] bool is_on(Level level);
+// Returns an error while stderr accepts no lines (log_writer.h). Afterwards, it logs how many were dropped.
+[[nodiscard]] absl::Status check();
 
 struct Field {
   Field(std::string_view field_name, std::string_view field_value) : name(field_name), value(field_value) {}
