@@ -38,6 +38,7 @@ class BlobFiles {
   // Unlike open(), this does not create the directory.
   BlobFiles(std::string directory, DiskSpace* disk) : directory_(std::move(directory)), disk_(disk) {}
 
+  [[nodiscard]] const std::string& directory() const { return directory_; }
   // Before so many bytes are written to a file that will be kept here. ResourceExhausted: messages need that room.
   [[nodiscard]] absl::Status room_for(std::uint64_t bytes) const;
 

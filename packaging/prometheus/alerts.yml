@@ -47,6 +47,15 @@ groups:
           summary: "Prometheus has no Chasqui targets"
           action: "Check that the nodes exist, that service discovery finds them, and that the scrape job is named chasqui."
           runbook_url: docs/operating/troubleshooting.md#a-node-is-down
+      # ChasquiShardsWithoutLeader covers the dependency "majority".
+      - alert: ChasquiDependencyFailing
+        expr: max by (instance, dependency) (chasqui_dependency_failing{dependency!="majority"}) > 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A dependency of {{ $labels.instance }} keeps failing: {{ $labels.dependency }}"
+          action: "Run chasqui cluster status, which gives the error."
+          runbook_url: docs/operating/troubleshooting.md#a-dependency-keeps-failing
       - alert: ChasquiObjectStoreFailing
         expr: sum by (instance) (increase(chasqui_object_store_total{event="failed"}[1h])) > 0
         labels: {severity: ticket}

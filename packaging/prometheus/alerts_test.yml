@@ -93,6 +93,30 @@ tests:
               summary: "The peer_ca certificate of b expires within two days or has expired"
               action: "Renew the certificate and reload the node now: see docs/operating/tls.md."
               runbook_url: docs/operating/troubleshooting.md#a-certificate-expires
+  # A certificate for 24 hours, which is not renewed.
+  - interval: 1m
+    input_series:
+      - {series: 'chasqui_certificate_expiry_timestamp_seconds{instance="a",certificate="client"}', values: 86400x1440}
+      - {series: 'chasqui_certificate_notice_seconds{instance="a",certificate="client"}', values: 21600x1440}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname=~"ChasquiCertificate.*"}', eval_time: 17h, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname=~"ChasquiCertificate.*"})', eval_time: 19h, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname=~"ChasquiCertificate.*"})', eval_time: 22h, exp_samples: [{value: 2}]}
+  - interval: 1m
+    input_series:
+      - {series: 'chasqui_dependency_failing{instance="a",node="1",dependency="log"}', values: 0x4 1x5 0x5}
+      - {series: 'chasqui_dependency_failing{instance="a",node="1",dependency="majority"}', values: 1x15}
+    alert_rule_test:
+      - {eval_time: 6m, alertname: ChasquiDependencyFailing, exp_alerts: []}
+      - eval_time: 9m
+        alertname: ChasquiDependencyFailing
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a, dependency: log}
+            exp_annotations:
+              summary: "A dependency of a keeps failing: log"
+              action: "Run chasqui cluster status, which gives the error."
+              runbook_url: docs/operating/troubleshooting.md#a-dependency-keeps-failing
+      - {eval_time: 12m, alertname: ChasquiDependencyFailing, exp_alerts: []}
   - interval: 1m
     input_series:
       - {series: 'chasqui_setting_differs{instance="a",node="1",key="backup.destination",peer="3"}', values: 1x40 stale}

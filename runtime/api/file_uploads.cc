@@ -20,7 +20,6 @@
 #include "net/transfer_time.h"
 #include "runtime/api/file_requests.h"
 #include "runtime/api/file_syntax.h"
-#include "runtime/base/logging.h"
 #include "runtime/base/running_digest.h"
 #include "runtime/base/status_macros.h"
 
@@ -115,7 +114,8 @@ void FileRequests::create(CallId call) {
         },
         [this, call](absl::StatusOr<HttpResponse> response) {
           if (absl::IsResourceExhausted(response.status())) return refuse_full(call);
-          if (!response.ok()) return refuse(call, 503, "the server cannot store the file now: try again later");
+          if (!files_.check_write(response.status()))
+            return refuse(call, 503, "the server cannot store the file now: try again later");
           answer(call, *std::move(response));
         });
   });
@@ -163,7 +163,7 @@ void FileRequests::say_offset(CallId call, const std::string& id, const storage:
       call,
       [this, id]() -> std::optional<std::uint64_t> {
         const auto writing = files_.uploads->write(id);
-        return writing.ok() ? std::optional((*writing)->offset()) : std::nullopt;
+        return files_.check_write(writing.status()) ? std::optional((*writing)->offset()) : std::nullopt;
       },
       [this, call, id, about](std::optional<std::uint64_t> offset) {
         if (!offset) return refuse(call, 503, "the server cannot read the file now: try again later");
@@ -200,7 +200,11 @@ void FileRequests::patch(CallId call, const std::string& id, const storage::Uplo
                                                                  : refuse(call, 409, "this upload is already complete");
   }
   on_disk(
-      call, [this, id] { return files_.uploads->write(id).value_or(nullptr); },
+      call,
+      [this, id] {
+        const auto writing = files_.uploads->write(id);
+        return files_.check_write(writing.status()) ? *writing : nullptr;
+      },
       [this, call, patch, offset](std::shared_ptr<storage::Uploads::Writing> writing) {
         if (!writing) return refuse(call, 503, "the server cannot write the file now: try again later");
         if (writing->offset() != offset) {
@@ -228,11 +232,9 @@ void FileRequests::patch_bytes(CallId call, const std::shared_ptr<Patch>& patch)
           return patch->writing->append(bytes);
         },
         [this, call, patch](const absl::Status& status) {
-          if (status.ok()) return patch_bytes(call, patch);
+          if (files_.check_write(status)) return patch_bytes(call, patch);
           if (absl::IsResourceExhausted(status)) return refuse_full(call);
           const bool is_taken_over = absl::IsAborted(status);
-          if (!is_taken_over)
-            logging::log(logging::Level::Warn, "cannot write a file", {{"reason", std_view(status.message())}});
           refuse(call, is_taken_over ? 409 : 503,
                  is_taken_over ? "another request has taken over this upload"
                                : "the server cannot write to its disk: try again later");
@@ -268,11 +270,8 @@ void FileRequests::finish(CallId call, const std::string& id, const storage::Upl
         return writing.ok() ? (*writing)->finish() : writing.status();
       },
       [this, call, about](const absl::StatusOr<std::string>& hash) {
-        if (!hash.ok()) {
-          logging::log(logging::Level::Warn, "cannot store an uploaded file",
-                       {{"reason", std_view(hash.status().message())}});
+        if (!files_.check_write(hash.status()))
           return refuse(call, 503, "the server cannot store the file now: try again later");
-        }
         storage::UploadAbout whole = about;
         whole.hash = *hash;
         keep(call, whole);

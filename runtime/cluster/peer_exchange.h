@@ -58,6 +58,9 @@ class PeerExchange final : private PeerLinksOwner {
   // See PeerLinksOwner::on_peer_shards().
   void on_shards(std::function<void(ShardCount)> callback) { on_shards_ = std::move(callback); }
 
+  // `callback` is called for each new link, unless the previous one was closed for being idle.
+  void on_connected(std::function<void(ProcessId)> callback) { on_connected_ = std::move(callback); }
+
   // Thread of reactor `from`.
   void send(std::size_t from, std::vector<PeerSend> sends);
   void take(std::size_t node, std::vector<Input>& inputs);
@@ -83,6 +86,7 @@ class PeerExchange final : private PeerLinksOwner {
   void on_peer_frame(std::size_t thread, NodeId from, NodeId to, std::string frame) override;
   void on_peer_reachable(ProcessId process, std::uint32_t level) override {
     tell(process, PeerMail::Word::Reachable, level);
+    if (on_connected_) on_connected_(process);
   }
   void on_peer_unreachable(ProcessId process, bool is_dead) override {
     tell(process, is_dead ? PeerMail::Word::Dead : PeerMail::Word::Unreachable);
@@ -113,6 +117,7 @@ class PeerExchange final : private PeerLinksOwner {
   ProcessId founded_peer_;  // a member that has shown an ID; 0: none has
   std::function<void(RepairRequested)> on_repair_;
   std::function<void(ShardCount)> on_shards_;
+  std::function<void(ProcessId)> on_connected_;
   std::function<void(std::size_t)> wake_;
   std::vector<std::unique_ptr<Box>> inboxes_;      // by the node's place in the process
   std::map<ProcessId, PeerIdentity> refused_;      // with which stores; first reactor's thread

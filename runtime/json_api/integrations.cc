@@ -156,7 +156,8 @@ Integrations::Integrations(const Config& config, outbound::SenderConfig sender, 
       push_(sender_, configured_push_contact(config), config.http_public),
       previewer_({config.link_previews_allow, config.outbound_ca, config.outbound_proxy},
                  config.link_previews_user_agent),
-      origins_(config.http_public) {}
+      origins_(config.http_public),
+      has_sign_on_(!config.oidc_issuer.empty()) {}
 
 void Integrations::set_cluster_hosts(const std::vector<std::string>& host_ports) {
   sender_.set_cluster_hosts(host_ports);
@@ -197,6 +198,21 @@ void Integrations::run(const std::string& request, const std::string& silence, c
   sign_on(work, done);
 }
 
+// A refused login shows that the provider works, and a malformed request never reaches it (oidc.h).
+void Integrations::record(SignOnStep step, const absl::Status& outcome) {
+  if (health_ == nullptr || absl::IsInvalidArgument(outcome)) return;
+  health_->record(Dependency::SignOn, absl::IsUnavailable(outcome) ? outcome : absl::OkStatus(), now().mono,
+                  static_cast<std::uint64_t>(step));
+}
+
+void Integrations::probe_sign_on() {
+  if (!has_sign_on_ || is_probing_.exchange(true)) return;
+  oidc_.discover([this](const absl::Status& outcome) {
+    record(SignOnStep::Discovery, outcome);
+    is_probing_ = false;
+  });
+}
+
 void Integrations::sign_on(const api::ExternalRequest& work, const Done& done) {
   const auto refuse = [this, done](const absl::Status& status) {
     sso_log_.record(status, now().mono);
@@ -212,7 +228,8 @@ void Integrations::sign_on(const api::ExternalRequest& work, const Done& done) {
   const std::string redirect_uri = *origin + "/v1/sso/callback";
   if (work.has_sso_start()) {
     return oidc_.login_url(redirect_uri, work.sso_start().state(), work.sso_start().code_challenge(),
-                           [refuse, done](const absl::StatusOr<std::string>& url) {
+                           [this, refuse, done](const absl::StatusOr<std::string>& url) {
+                             record(SignOnStep::Discovery, url.status());
                              if (!url.ok()) return refuse(url.status());
                              api::ExternalResponse response;
                              response.set_url(*url);
@@ -221,7 +238,8 @@ void Integrations::sign_on(const api::ExternalRequest& work, const Done& done) {
   }
   oidc_.redeem(redirect_uri, work.sso_login().code(), work.sso_login().code_verifier(),
                std::vector<std::string>(work.earlier_claims().begin(), work.earlier_claims().end()),
-               [refuse, done](const absl::StatusOr<outbound::Claims>& claims) {
+               [this, refuse, done](const absl::StatusOr<outbound::Claims>& claims) {
+                 record(SignOnStep::Login, claims.status());
                  claims.ok() ? done(serialize_claims(*claims)) : refuse(claims.status());
                });
 }

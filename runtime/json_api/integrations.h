@@ -2,6 +2,7 @@
 // sign-on, time zones and the health report.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -9,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/base/account_policy.h"
+#include "runtime/base/dependency_health.h"
 #include "runtime/config/config.h"
 #include "runtime/outbound/http_sender.h"
 #include "runtime/services/identity/oidc.h"
@@ -39,6 +41,11 @@ class Integrations {
   // Unless `silence` is empty, webhooks and pushes fail with that reason.
   void run(const std::string& request, const std::string& silence, const HealthSource& health, const Done& done);
 
+  // Records the outcomes of requests to the sign-on provider in `health`, which outlives this object. Call it first.
+  void report_to(DependencyHealth& health) { health_ = &health; }
+  // Contacts the sign-on provider, unless there is none or the last probe is still running.
+  void probe_sign_on();
+
   // Sets the peers, as HOST:PORT, which no outbound request may reach.
   void set_cluster_hosts(const std::vector<std::string>& host_ports);
 
@@ -46,6 +53,9 @@ class Integrations {
   [[nodiscard]] const std::string& oidc_client_secret() const { return oidc_client_secret_; }
 
  private:
+  enum class SignOnStep : std::uint8_t { Discovery, Login };  // The second can fail although the first works.
+
+  void record(SignOnStep step, const absl::Status& outcome);
   void sign_on(const api::ExternalRequest& work, const Done& done);
 
   outbound::HttpSender sender_;
@@ -55,6 +65,9 @@ class Integrations {
   LinkPreviewer previewer_;
   std::vector<std::string> origins_;  // http.public
   SsoLog sso_log_;
+  const bool has_sign_on_;
+  DependencyHealth* health_ = nullptr;
+  std::atomic<bool> is_probing_ = false;
 };
 
 }  // namespace chasqui

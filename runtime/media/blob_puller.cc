@@ -82,17 +82,20 @@ void BlobPuller::end_turn(Pull& pull) {
 
 void BlobPuller::begin(const std::string& hash) {
   const std::string path = files_.pulled + "/" + absl::BytesToHexString(hash);
-  on_disk([path] { return std::shared_ptr<storage::PartialBlob>(storage::PartialBlob::open(path).value_or(nullptr)); },
-          [this, hash](std::shared_ptr<storage::PartialBlob> part) {
-            const auto pull = pulls_.find(hash);
-            if (pull == pulls_.end()) return;
-            if (!part) return fail(pull->second);
-            pull->second.part = std::move(part);
-            pull->second.taken_bytes = pull->second.asked_bytes = pull->second.part->size_bytes();
-            if (pull->second.taken_bytes >= pull->second.wanted.size_bytes) return finish(pull->second);
-            ask(pull->second);
-            watch(pull->second);
-          });
+  const auto open = [this, path] {
+    auto part = storage::PartialBlob::open(path);
+    return std::shared_ptr<storage::PartialBlob>(files_.check_write(part.status()) ? *std::move(part) : nullptr);
+  };
+  on_disk(open, [this, hash](std::shared_ptr<storage::PartialBlob> part) {
+    const auto pull = pulls_.find(hash);
+    if (pull == pulls_.end()) return;
+    if (!part) return fail(pull->second);
+    pull->second.part = std::move(part);
+    pull->second.taken_bytes = pull->second.asked_bytes = pull->second.part->size_bytes();
+    if (pull->second.taken_bytes >= pull->second.wanted.size_bytes) return finish(pull->second);
+    ask(pull->second);
+    watch(pull->second);
+  });
 }
 
 void BlobPuller::ask(Pull& pull) {
@@ -134,21 +137,23 @@ void BlobPuller::take_piece(const peer::BlobPiece& piece) {
   pull.failures = 0;
   watch(pull);
   const bool is_last = pull.taken_bytes == pull.wanted.size_bytes;
-  on_disk([this, part = pull.part,
-           bytes = piece.bytes()] { return files_.blobs->room_for(bytes.size()).ok() && part->append(bytes).ok(); },
-          [this, hash = piece.hash(), is_last](bool is_written) {
-            const auto written = pulls_.find(hash);
-            if (written == pulls_.end() || !written->second.part) return;
-            if (!is_written) return fail(written->second);
-            is_last ? finish(written->second) : ask(written->second);
-          });
+  on_disk(
+      [this, part = pull.part, bytes = piece.bytes()] {
+        return files_.blobs->room_for(bytes.size()).ok() && files_.check_write(part->append(bytes));
+      },
+      [this, hash = piece.hash(), is_last](bool is_written) {
+        const auto written = pulls_.find(hash);
+        if (written == pulls_.end() || !written->second.part) return;
+        if (!is_written) return fail(written->second);
+        is_last ? finish(written->second) : ask(written->second);
+      });
   if (const auto next = std::exchange(pull.early, std::nullopt)) take_piece(*next);
 }
 
 void BlobPuller::finish(Pull& pull) {
   on_disk(
       [this, part = pull.part, hash = pull.wanted.hash] {
-        if (part->hash() == hash) return files_.blobs->keep(*part).ok();
+        if (part->hash() == hash) return files_.check_write(files_.blobs->keep(*part));
         (void)part->back_to(storage::PartialBlob::Place());
         ::unlink(part->path().c_str());
         return false;

@@ -4,6 +4,8 @@
 #include <filesystem>
 
 #include "absl/strings/escaping.h"
+#include "core/base/text.h"
+#include "net/clock.h"
 #include "runtime/base/logging.h"
 
 namespace chasqui {
@@ -25,6 +27,15 @@ bool FileStore::is_arriving(const std::string& hash) const {
     if (is_of_file && part->file_size(error) > 0 && part->last_write_time(error) > recently) return true;
   }
   return false;
+}
+
+// A full disk has its own warning. An upload may have expired, or another request may have taken it over.
+bool FileStore::check_write(const absl::Status& outcome) const {
+  const bool is_fault =
+      !outcome.ok() && !absl::IsResourceExhausted(outcome) && !absl::IsNotFound(outcome) && !absl::IsAborted(outcome);
+  if (is_fault && health != nullptr && health->record(Dependency::Attachments, outcome, mono_now()))
+    logging::log(logging::Level::Warn, "cannot write a file", {{"reason", std_view(outcome.message())}});
+  return outcome.ok();
 }
 
 void FileStore::discard_damaged(const std::string& hash) const {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "runtime/base/dependency_health.h"
 #include "runtime/media/direct_objects.h"
 #include "runtime/media/object_files.h"
 #include "storage/blob_files.h"
@@ -17,6 +18,7 @@ struct FileStore {
   std::string pulled;                     // folder of what comes from other nodes
   std::unique_ptr<ObjectFiles> objects;   // what has moved; nullptr: there is no object store
   std::unique_ptr<DirectObjects> direct;  // null if `objects` is
+  DependencyHealth* health = nullptr;     // null if nobody is told about failed writes
 
   // Here or, if it has moved, in the object store. nullptr: neither.
   [[nodiscard]] std::shared_ptr<const storage::BlobReader> read(const std::string& hash) const;
@@ -24,6 +26,8 @@ struct FileStore {
   [[nodiscard]] bool is_arriving(const std::string& hash) const;
   // Such a file is given to nobody, and wanted from other nodes again.
   void discard_damaged(const std::string& hash) const;
+  // Takes the outcome of a write to these folders, and reports it if the folders are at fault. Returns `outcome.ok()`.
+  bool check_write(const absl::Status& outcome) const;
 };
 
 }  // namespace chasqui

@@ -32,12 +32,14 @@ constexpr std::pair<std::string_view, const char*> public_status_members[] = {
     {"/backup/holdbacks", "reason shard node first last time"},
 };
 constexpr char warnings_with_public_subject[] =
-    "certificate_expiring certificate_expired cell_filling setting_differs node_degraded node_slow wrong_data";
+    "certificate_expiring certificate_expired cell_filling setting_differs node_degraded node_slow wrong_data "
+    "dependency_failing";
 constexpr char public_text_settings[] =
     "accounts.registration accounts.trust accounts.require_totp oidc.client_auth_method log.format log.level "
     "limits.profile";
 constexpr char public_metric_labels[] =
-    "node peer version commit certificate key queue event limit reason kind outcome stage resource route method status";
+    "node peer version commit certificate key queue event limit reason kind outcome stage resource route method status "
+    "dependency";
 
 bool is_word_of(const char* list, std::string_view word) {
   const std::vector<std::string> words = absl::StrSplit(list, ' ');

@@ -28,7 +28,10 @@ ProcessNodes::ProcessNodes(const Config& config, std::shared_ptr<TlsContext> tls
       peer_tls_(std::move(peer_tls)),
       failed_(std::move(failed)),
       started_(mono_now()),
-      integrations_(std::move(integrations)) {}
+      integrations_(std::move(integrations)) {
+  integrations_->report_to(dependencies_);
+  files_.health = &dependencies_;
+}
 
 // The links go before the reactors on whose loops they live.
 ProcessNodes::~ProcessNodes() {
@@ -90,6 +93,10 @@ absl::Status ProcessNodes::listen() {
   make_reactors();
   if (!plan_.members.empty() || member_) {
     make_exchange();
+    exchange_->on_connected([this](ProcessId process) {
+      const auto reason = absl::UnavailableError(absl::StrCat("the link to node ", process.value(), " keeps breaking"));
+      dependencies_.record(Dependency::Link, reason, mono_now(), process.value());
+    });
     if (absl::Status status = exchange_->listen(); !status.ok()) {
       return status;
     }
@@ -139,11 +146,13 @@ void ProcessNodes::run() {
     gather_identity();
     backup_.start(is_first_start_);
     fault_monitor_.look();
+    dependency_monitor_.look();
   });
 
   reactors_[0]->run();
   watchdog_.reset();
   fault_monitor_.stop();
+  dependency_monitor_.stop();
   if (files_.objects) {
     files_.objects->stop();
     files_.direct->stop();
@@ -272,7 +281,7 @@ void add_stats(json::object& total, const json::object& node) {
     } else if (value.is_object() && sum.is_object()) {
       add_stats(sum.as_object(), value.as_object());
     } else if (value.is_bool() && sum.is_bool()) {
-      sum = key == "ready" ? sum.as_bool() && value.as_bool() : sum.as_bool() || value.as_bool();
+      sum = key == "ready" || key == "serving" ? sum.as_bool() && value.as_bool() : sum.as_bool() || value.as_bool();
     } else if (value.is_number() && sum.is_number()) {
       const auto a = sum.to_number<std::int64_t>();
       const auto b = value.to_number<std::int64_t>();
@@ -304,6 +313,7 @@ void ProcessNodes::gather(std::function<void(Metrics::Stats)> done) {
                    add_warning_stats((*all)[0]);
                    backup_.add_stats((*all)[0]);
                    fault_monitor_.add_stats((*all)[0]);
+                   dependency_monitor_.add_stats((*all)[0]);
                    if (files_.objects) {
                      ObjectCounts& counts = files_.objects->counts();
                      (*all)[0]["object_store"] = {{"moved", counts.moved.load()},

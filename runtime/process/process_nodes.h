@@ -44,6 +44,7 @@
 #include "runtime/media/sweep_schedule.h"
 #include "runtime/operations/backup_driver.h"
 #include "runtime/operations/cluster_admin.h"
+#include "runtime/operations/dependency_monitor.h"
 #include "runtime/operations/fault_monitor.h"
 #include "runtime/operations/local_nodes.h"
 #include "runtime/operations/store_layout.h"
@@ -139,6 +140,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   void update_measurements();  // the part of the report that changes often
   void log_warnings();         // repeats itself
   void take_measurements();    // repeats itself
+  [[nodiscard]] DependencyMonitor::Hooks dependency_hooks();
   void add_warning_stats(boost::json::object& stats) const;
 
   // process_bucket.cc
@@ -173,6 +175,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   peer::NodeReport report_;
   SharedSecrets secrets_;
   WarningLog warning_log_;
+  DependencyHealth dependencies_;
   CellLoadMeter cell_load_;
   PerformanceMeter performance_;
   LinkMeter link_meter_;
@@ -209,6 +212,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
       {[this] { return are_all_ready(); }, [this] { return linked_reports(); }, [this] { on_data_state(); }}};
   ClusterAdmin admin_{config_, nodes_, backup_, *this};
   FaultMonitor fault_monitor_{nodes_, [this] { update_report(); }};
+  DependencyMonitor dependency_monitor_{nodes_, dependencies_, dependency_hooks()};
   std::unique_ptr<boost::asio::steady_timer> files_timer_;
   SweepSchedule sweep_schedule_{config_.limits.file_sweep_ms};
   std::vector<std::thread> threads_;  // of all but the first

@@ -15,6 +15,7 @@
 #include "runtime/cluster/bucket_warnings.h"
 #include "runtime/cluster/copy_report.h"
 #include "runtime/cluster/own_report.h"
+#include "runtime/media/folder_probe.h"
 #include "runtime/process/process_nodes.h"
 
 namespace chasqui {
@@ -68,6 +69,7 @@ void ProcessNodes::update_report() {
   backup_.add_to(report_);
   report_.set_is_disk_hung(hung_disks_ > 0);
   *report_.mutable_faults() = fault_monitor_.faults();
+  dependency_monitor_.add_to(report_);
   report_.set_identity(identity_->get().SerializeAsString());
   update_measurements();
 }
@@ -114,6 +116,7 @@ StatusWarnings ProcessNodes::warnings() const {
                                 " has not completed a write for over 20 s. Check its storage. Its data is intact, and "
                                 "it serves again when the disk responds.")});
   }
+  add_dependency_warnings(of_linked, all);
   add_performance_warnings(of_linked, all);
   add_link_warnings(of_linked, all);
   add_copy_warnings(of_linked, all);
@@ -123,6 +126,18 @@ StatusWarnings ProcessNodes::warnings() const {
   secrets_.add_warnings(reports, plan_.process, all);
   backup_.add_warnings(all);
   return all;
+}
+
+DependencyMonitor::Hooks ProcessNodes::dependency_hooks() {
+  return {.probe_attachments = [this](bool is_thorough) { return probe_folders(files_, is_thorough); },
+          .probe_sign_on = [this] { integrations_->probe_sign_on(); },
+          // The founders of a new cluster may be started at any pace.
+          .expects_leaders = [this] { return is_announced_ || !is_first_start_; },
+          .changed =
+              [this] {
+                update_report();
+                warning_log_.update(warnings(), mono_now());
+              }};
 }
 
 void ProcessNodes::log_warnings() {

@@ -181,6 +181,7 @@ void Reactor::add_watch(boost::json::object& stats) {
 boost::json::object Reactor::stats() {
   boost::json::object stats;
   stats["ready"] = node_.ready() && !node_.is_forming() && owner_.withdrawal() == Withdrawal::None;
+  stats["serving"] = why_node_not_ready().empty();
   stats["uptime_ms"] = (mono_now() - started_).ns / 1'000'000;
   stats["sessions"] = server_.sessions();
   stats["shards_led"] = node_.shards_led();

@@ -36,6 +36,11 @@ constexpr double ms = 1e-3;
 
 constexpr Figure all_figures[] = {
     {"chasqui_ready", MetricType::Gauge, "ready", 1, "", "1 if all shards on this node are being served, otherwise 0."},
+    {"chasqui_serving", MetricType::Gauge, "serving", 1, "",
+     "1 while this node passes `/readyz/node`, even if some shards have no leader."},
+    {"chasqui_dependency_failing", MetricType::Gauge, "dependency_failing", 1, "dependency",
+     "1 while a [dependency keeps failing](../operating/troubleshooting.md#a-dependency-keeps-failing): log, "
+     "attachments, sign_on, link or majority."},
     {"chasqui_uptime_seconds", MetricType::Gauge, "uptime_ms", ms, "", "Time since the process started."},
     {"chasqui_sessions", MetricType::Gauge, "sessions", 1, "", "Number of connected client sessions."},
     {"chasqui_accepted_seconds", MetricType::Histogram, "accepted_ms", ms, "",

@@ -136,6 +136,13 @@ def wrong_clock(site: Site) -> Iterator[None]:
 
 
 @contextlib.contextmanager
+def missing_folder(site: Site) -> Iterator[None]:
+    moved = (site.data(3) / "uploads").rename(site.root / "uploads")
+    yield
+    moved.rename(site.data(3) / "uploads")
+
+
+@contextlib.contextmanager
 def stuck_webhook(site: Site) -> Iterator[None]:
     site.endpoint.inject = lambda method, url: (500 if url == "/stuckbot" else 200, "")
     yield
@@ -171,6 +178,8 @@ FAULTS = {
                          "ChasquiNodeDegraded", NODE_3 | {"resource": "cpu"}, "Event loop lag", lambda seconds: seconds > 0.05),
     "full_disk": Fault(lambda site: faulty(site.disk, free_bytes_max=80_000_000), r"disk_filling  \[3]",
                        "ChasquiDiskFilling", NODE_3, "Free disk space", lambda share: share < 0.1),
+    "missing_folder": Fault(missing_folder, r"dependency_failing attachments \[3]",
+                            "ChasquiDependencyFailing", NODE_3 | {"dependency": "attachments"}, "Faults", bool),
     "stuck_webhook": Fault(stuck_webhook, r"webhook_stuck id:\d+ .*", "ChasquiWebhookStuck", {}, "Faults", bool, "stuckbot.*HTTP 500"),
     "flooding_user": Fault(flooding_user, r"user_flooding id:\d+ \[3]", "ChasquiUserFlooding", {}, "Faults", bool, "flooder"),
     "unreachable_bucket": Fault(lambda site: faulty(site.bucket, isHeld=True), r"object_store_failing .*",
@@ -197,7 +206,7 @@ def wait_until(description: str, observe: Callable[[], Any], holds: Callable[[An
 
 def wait_until_healthy(site: Site, monitor: Prometheus) -> None:
     wait_until("no node warns", lambda: [site.warnings(node) for node in site.nodes], lambda warnings: not any(warnings))
-    titles = ("Nodes not ready", "Shards without a leader", "Lagging replicas", "Faults")
+    titles = ("Nodes not serving", "Shards without a leader", "Lagging replicas", "Faults")
     wait_until("the dashboard is green", lambda: [value for title in titles for _, value in monitor.panel(title)], [0, 0, 0].__eq__)
 
 

@@ -179,6 +179,10 @@ absl::Status check_oidc_config(const OidcConfig& config) {
 OidcClient::OidcClient(OidcConfig config, HttpSender& sender, std::chrono::seconds cache_ttl)
     : provider_(std::make_shared<OidcProvider>(std::move(config), sender, cache_ttl)) {}
 
+void OidcClient::discover(std::function<void(const absl::Status&)> done) {
+  provider_->discover([done = std::move(done)](const absl::StatusOr<json::value>& found) { done(found.status()); });
+}
+
 void OidcClient::login_url(std::string redirect_uri, std::string state, std::string code_challenge,
                            std::function<void(absl::StatusOr<std::string>)> done) {
   if (decode_base64url(code_challenge).value_or("").size() != crypto_hash_sha256_BYTES) {

@@ -57,6 +57,9 @@ class OidcClient {
   // A key that the provider has removed is trusted for at most `cache_ttl`. `sender` must outlive the client.
   OidcClient(OidcConfig config, HttpSender& sender, std::chrono::seconds cache_ttl = std::chrono::minutes(1));
 
+  // Fetches and validates the discovery document, unless it is cached.
+  void discover(std::function<void(const absl::Status&)> done);
+
   // Yields the URL at which the user logs in.
   void login_url(std::string redirect_uri, std::string state, std::string code_challenge,
                  std::function<void(absl::StatusOr<std::string>)> done);
