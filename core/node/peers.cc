@@ -142,6 +142,10 @@ void Node::Impl::take(Now now, NodeId from, const peer::Clock& clock, Outputs& o
     for (const std::uint64_t lost : clock.lost()) feature_level_.store_is_lost(NodeId(lost));
   }
   liveness_.clock_received(now, from, clock);
+  for (const std::uint32_t id : clock.resigned()) {  // Without a majority, no successor will announce itself.
+    const ShardId shard(id);
+    if (router_.of(shard).leader == from) router_.leads(shard, NodeId(), router_.term(shard));
+  }
   news_.clock_says(from, clock.news_number());
   clock_.peer_clock(now, from, {clock.wall_ms()});
   leadership_.told(now, from, clock, out);

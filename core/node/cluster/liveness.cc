@@ -55,7 +55,12 @@ void Liveness::observe_role(Now now, Shard& shard) {
 void Liveness::add_resignations(Now now, peer::Clock& clock) {
   const Duration repeated_for{3 * timeout().ns};
   std::erase_if(resigned_at_, [&](const auto& entry) { return entry.second + repeated_for <= now.mono; });
-  for (const auto& [shard, time] : resigned_at_) clock.add_resigned(static_cast<std::uint32_t>(shard.value()));
+  for (const auto& [id, time] : resigned_at_) {
+    // A replica that has been elected again may announce itself in this step, and the Clock frame would follow that.
+    const Shard* shard = shards_.find(id);
+    if (shard == nullptr || shard->replica.leader() != shard->replica.self())
+      clock.add_resigned(static_cast<std::uint32_t>(id.value()));
+  }
 }
 
 void Liveness::check_invariants(MonoTime now) const {

@@ -96,6 +96,16 @@ TEST_F(Quiescence, a_read_needs_a_quorum_but_no_log_entry) {
   EXPECT_EQ(read(), 1U) << "the second read was served without a quorum";
 }
 
+TEST(Resignation, a_node_without_a_replica_learns_that_a_live_leader_has_lost_its_majority) {
+  Nodes world(5, {20});
+  world.run_for(seconds(15));
+  for (const std::size_t node : {3U, 4U, 5U}) world.kill(node);
+  world.run_for(seconds(10));
+  const std::size_t leaderless = 20 - world.shards_led(1) - world.shards_led(2);
+  for (const std::size_t node : {1U, 2U})
+    EXPECT_EQ(world.node(node).watch(world.now()).shards_without_leader, leaderless) << node;
+}
+
 TEST(QuiescenceAfterRestart, a_node_becomes_ready_although_its_shards_quiesce_during_a_long_replay) {
   Nodes world(3, {96});
   world.run_for(seconds(15));
