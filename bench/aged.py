@@ -55,7 +55,7 @@ class Run:
             for node in nodes:
                 with self.measure(f"{name} of {node}", node):
                     self.site.restart(node)
-        wait_for("the upgrade is final", lambda: self.site.admin(1, "cluster")["feature_level"] > before["feature_level"])
+        wait_for("the upgrade is final", lambda: bool(self.site.admin(1, "cluster")["feature_level"] > before["feature_level"]))
         self.site.cluster(1, "verify")
         assert self.site.admin(1, "cluster")["places"] == before["places"], "the upgrade has moved replicas"
 
@@ -167,7 +167,8 @@ def main() -> None:
     parser.add_argument("--store", type=pathlib.Path, help="keep the filled stores in this folder, or reuse those there")
     parser.add_argument("--only", nargs="+", metavar="OPERATION", help="such as restart or short_outage")
     parser.add_argument("--programs", type=pathlib.Path, default=REPOSITORY / "build/release/bin", help="the folder of the programs")
-    parser.add_argument("--fill-with", type=pathlib.Path, metavar="PROGRAMS", help="fill with an older version, and measure the upgrade first")
+    parser.add_argument("--fill-with", type=pathlib.Path, metavar="PROGRAMS",
+                        help="fill with an older version, and measure the upgrade first")
     arguments = parser.parse_args()
     arguments.programs = arguments.programs.resolve()
     messages = arguments.messages or (5_000 if arguments.small else 500_000)

@@ -18,7 +18,10 @@ function progress({ source, percent, bytes: received }: ShardCopy): JSX.Element 
 export function Copies({ copies }: { copies: ShardCopy[] }): JSX.Element | null {
   if (copies.length === 0) return null;
   return (
-    <Panel title="Copies" text="Until its copy is complete, a node cannot stand in for another one that stores the shard.">
+    <Panel
+      title="Copies"
+      text="Until its copy is complete, a node cannot stand in for another one that stores the shard."
+    >
       <Table
         label="Copies"
         rows={copies.map((copy) => ({ ...copy, id: `${String(copy.process)}-${String(copy.shard)}` }))}
@@ -33,8 +36,7 @@ export function Copies({ copies }: { copies: ShardCopy[] }): JSX.Element | null 
           Progress: progress,
           'Time left': ({ remaining_s }) =>
             remaining_s === undefined ? 'Unknown' : `About ${age(1000 * remaining_s)}`,
-          Restarts: ({ restarts }) =>
-            restarts > 0 ? <Badge tone="warning">{number(restarts)}</Badge> : 'None',
+          Restarts: ({ restarts }) => (restarts > 0 ? <Badge tone="warning">{number(restarts)}</Badge> : 'None'),
         }}
       />
     </Panel>
