@@ -33,7 +33,9 @@ void LaggingFollowers::responded(MonoTime now, ReplicaId id, const peer::AppendR
   const RaftIndex index(result.last_index());
   const bool is_sent = follower.step == Step::Sent;
   if (result.rejected() != 0) {
-    if (index < follower.position) move_to(follower, index);
+    // A rejection of a message from before the offer would release the log that the copy needs.
+    const bool is_outdated = follower.offer_stamp != 0 && result.echo() <= follower.offer_stamp;
+    if (index < follower.position && !is_outdated) move_to(follower, index);
   } else if (is_sent ? index >= follower.sent_last : index > follower.position) {
     move_to(follower, index);
   }
@@ -43,7 +45,8 @@ void LaggingFollowers::responded(MonoTime now, ReplicaId id, const peer::AppendR
   }
 }
 
-void LaggingFollowers::offered_snapshot(ReplicaId follower, RaftIndex index) {
+void LaggingFollowers::offered_snapshot(MonoTime now, ReplicaId follower, RaftIndex index) {
+  followers_.at(follower).offer_stamp = Lease::stamp(now);
   move_to(followers_.at(follower), index);
 }
 

@@ -40,6 +40,7 @@ class LaggingFollowers {
     RaftTerm sent_term;
     MonoTime sent_at;
     MonoTime heard_at;
+    std::uint64_t offer_stamp = 0;  // Lease::stamp() of the last offer of a snapshot; 0: there was none
     bool is_busy = false;
   };
 
@@ -48,7 +49,7 @@ class LaggingFollowers {
   void remove(ReplicaId follower) { followers_.erase(follower); }
   void clear() { followers_.clear(); }
   void responded(MonoTime now, ReplicaId follower, const peer::AppendResult& result);
-  void offered_snapshot(ReplicaId follower, RaftIndex index);
+  void offered_snapshot(MonoTime now, ReplicaId follower, RaftIndex index);
 
   // Whether the log on disk can bring this tracked follower up to date.
   [[nodiscard]] bool can_serve(ReplicaId follower, const RetainedLog& retained) const;

@@ -92,7 +92,7 @@ bool RaftGroup::needs_snapshot(ReplicaId peer) {
   const RaftIndex match = match_of(peer);
   lagging_.add(now_.mono, peer, match ? match : snapshot_.index);
   if (lagging_.can_serve(peer, retention_.log()) && !CHASQUI_CANARY("backlog_not_sent")) return false;
-  lagging_.offered_snapshot(peer, snapshot_.index);
+  lagging_.offered_snapshot(now_.mono, peer, snapshot_.index);
   return true;
 }
 
