@@ -54,6 +54,7 @@ void BoundedTraffic::answered(Time at, const AnswerLeft& fact) {
 }
 
 void BoundedTraffic::idle(Time at, const IdleFrame& fact) {
+  if (at < reconnecting_until_) return;
   check(fact.is_ping, at, [&] {
     return absl::StrCat("node ", fact.node, " session ", fact.session.value(), ": ", fact.what,
                         ", though all has arrived long ago and nobody does anything");
@@ -83,6 +84,8 @@ void BoundedTraffic::counted(Time at, const TrafficCounted& fact) {
 }
 
 void BoundedTraffic::see(Time at, const Fact& fact) {
+  // A node can find damage at any time. It then restarts to repair it, and its clients reconnect.
+  if (fact.is<NodeCrashed>()) reconnecting_until_ = at + 20 * second;
   if (fact.is<MessageSent>() || fact.is<EventSeen>() || fact.is<ReadByPerson>() || fact.is<AcceptedHeard>() ||
       fact.is<RefusalHeard>() || fact.is<SettingsHeld>()) {
     ++happened_;

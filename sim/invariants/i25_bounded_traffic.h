@@ -42,6 +42,7 @@ class BoundedTraffic : public Invariant {
   std::uint64_t connects_ = 0;
   std::uint64_t happened_before_ = 0;  // in the time before that, whose frames may come late
   std::uint64_t connects_before_ = 0;
+  Time reconnecting_until_ = 0;
 };
 
 }  // namespace chasqui::sim
