@@ -1,5 +1,7 @@
 #include "sim/invariants/i74_catch_up.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 
 namespace chasqui::sim {
@@ -20,6 +22,8 @@ void CatchUp::see(Time at, const Fact& fact) {
   }
   if (fact.is<DiskFilled>()) may_need_copies_ = may_lose_log_ = true;
   if (fact.is<BackupRestored>() || fact.is<RunContinued>() || fact.is<NodeRefused>()) may_need_copies_ = true;
+  if (const auto* hindered = fact.get_if<NodeHindered>())
+    hindered_until_[hindered->node] = std::max(hindered_until_[hindered->node], at + hindered->length);
   const auto* changed = fact.get_if<LeadChanged>();
   if (changed != nullptr) led_since_[changed->shard] = at;
   const auto is_disturbed = [&](const Replica& replica) {
@@ -38,8 +42,8 @@ void CatchUp::check_install(Time at, const ReplicaInstalls& fact) {
     if (copying_.erase(replica) > 0 && fact.parts > 0) copied_[replica] = at;
     return;
   }
-  if (at >= led_since_[fact.shard] + second)
-    copying_.insert(replica);  // Otherwise, a former leader may have offered it.
+  // Otherwise, a former leader may have offered it. A node that was paused takes such an offer only when it resumes.
+  if (at >= std::max(led_since_[fact.shard], hindered_until_[fact.node]) + second) copying_.insert(replica);
   if (!has_budget_) return;
   const bool may_need_copy = may_need_copies_ || at >= retention_ || with_new_replicas_.contains(fact.shard);
   check(may_need_copy, at, [&] {

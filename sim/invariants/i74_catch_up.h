@@ -31,7 +31,8 @@ class CatchUp : public Invariant {
   std::set<ShardId> with_new_replicas_;  // Their replicas have less log than the others.
   std::set<Replica> copying_;            // without any disturbance so far
   std::map<ShardId, Time> led_since_;    // the last change of leaders
-  std::map<Replica, Time> copied_;       // likewise, with the time at which the copy ended
+  std::map<std::uint32_t, Time> hindered_until_;
+  std::map<Replica, Time> copied_;  // without any disturbance since, with the time at which the copy ended
 };
 
 }  // namespace chasqui::sim
