@@ -144,7 +144,10 @@ void Healing::installed(Time at, const ReplicaInstalls& fact) {
 void Healing::installs(Time at, const ReplicaInstalls& fact) {
   installing_.try_emplace({fact.node, fact.shard}, quiet_.calm());
   const RaftIndex committed = committed_[fact.shard];
-  const bool is_held = committed.value() <= limits_.log_trailing_entries && !began_alone_ && !was_trimmed_;
+  // A lowered bound on the memory of all logs shortens a log that is within its own limit.
+  const bool has_memory = limits_.log_tails_bytes_max >= Limits().log_tails_bytes_max;
+  const bool is_held =
+      has_memory && committed.value() <= limits_.log_trailing_entries && !began_alone_ && !was_trimmed_;
   check(!is_held || rotten_.contains({fact.node, fact.shard}), at, [&] {
     return absl::StrCat("node ", fact.node, " takes the whole state of shard ", fact.shard.value(),
                         ", and the log holds all of its ", committed.value(), " entries");
