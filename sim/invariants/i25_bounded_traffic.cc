@@ -86,6 +86,8 @@ void BoundedTraffic::counted(Time at, const TrafficCounted& fact) {
 void BoundedTraffic::see(Time at, const Fact& fact) {
   // A node can find damage at any time. It then restarts to repair it, and its clients reconnect.
   if (fact.is<NodeCrashed>()) reconnecting_until_ = at + 20 * second;
+  // A shard can return to its home leader late, after which the gateways refresh their sessions' receipts.
+  if (fact.is<LeadChanged>()) reconnecting_until_ = std::max(reconnecting_until_, at + 3 * second);
   if (fact.is<MessageSent>() || fact.is<EventSeen>() || fact.is<ReadByPerson>() || fact.is<AcceptedHeard>() ||
       fact.is<RefusalHeard>() || fact.is<SettingsHeld>()) {
     ++happened_;
