@@ -18,7 +18,7 @@ struct FileStore {
   std::string pulled;                     // folder of what comes from other nodes
   std::unique_ptr<ObjectFiles> objects;   // what has moved; nullptr: there is no object store
   std::unique_ptr<DirectObjects> direct;  // null if `objects` is
-  DependencyHealth* health = nullptr;     // null if nobody is told about failed writes
+  DependencyHealth* health = nullptr;     // null if failed writes are not reported
 
   // Here or, if it has moved, in the object store. nullptr: neither.
   [[nodiscard]] std::shared_ptr<const storage::BlobReader> read(const std::string& hash) const;
