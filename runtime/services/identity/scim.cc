@@ -122,7 +122,8 @@ absl::Status read_group_update(bool is_patch, std::string_view body, ScimGroupUp
 }  // namespace
 }  // namespace scim_parser
 
-absl::Status read_scim_request(const Route& route, std::string_view target, std::string_view body, Message& message) {
+absl::Status read_scim_request(const Route& route, std::string_view target, std::string_view body,
+                               google::protobuf::Message& message) {
   const std::size_t mark = target.find('?');
   const std::string_view query = mark == std::string_view::npos ? "" : target.substr(mark + 1);
   const bool is_patch = route.method == "PATCH";
