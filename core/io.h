@@ -167,7 +167,8 @@ struct PeerReachable {
 };
 struct PeerUnreachable {
   NodeId node;
-  bool is_dead = false;  // its process is known to be gone, not merely silent
+  bool is_dead = false;     // its process is known to be gone, not merely silent
+  bool is_refused = false;  // one of the two processes has rejected the other's hello
 };
 
 struct LogAppended {  // all appends up to `id` are synced

@@ -25,6 +25,7 @@
 #include "core/io.h"
 #include "core/node_sizes.h"
 #include "core/node_watch.h"
+#include "core/readiness.h"
 #include "core/store.h"
 
 namespace chasqui {
@@ -86,9 +87,12 @@ class Node {
   // session, but that one needs the fewest frames between nodes.
   [[nodiscard]] NodeId best_node_for(std::string_view first_message) const;
 
-  // It and the nodes that it has links to hold more than half of its region's replicas: else it can do little or
-  // nothing.
+  // It and the nodes that it has links or tunnels to hold more than half of its region's replicas. Otherwise it can do
+  // little or nothing.
   [[nodiscard]] bool reaches_majority() const;
+  [[nodiscard]] Readiness readiness() const;
+  // Redirects a frame that the driver has made itself, if its destination can be reached only through a tunnel.
+  void route(PeerSend& send) const;
   [[nodiscard]] std::size_t shards_led() const;
   // After Drain: nothing is led here any more that somebody else could lead.
   [[nodiscard]] bool handed_over() const;

@@ -74,6 +74,7 @@ struct NodeWatch {
   ClockRecord clock = {};
   std::uint64_t retained_log_bytes = 0;  // on disk, for replicas that are absent or behind
   std::vector<ShardCopy> copies = {};
+  std::uint64_t tunnels = 0;
 };
 
 struct ShardStanding {

@@ -61,6 +61,9 @@ enum class NoteKind : std::uint8_t {
   NodeRecovered,     // the node begins to take its shards back
   LimitReached,      // a: the LimitId of the limit that rejected a request, b: the requesting user, or 0
   LogOverBudget,     // shard; a: bytes of retained log that were given up, b: the node's budget
+  TunnelOpened,      // a: the node at the other end, b: the first node on the path
+  TunnelClosed,      // a: the node at the other end
+  IsolatedSessionsClosed,  // a: sessions
 };
 
 struct Note {

@@ -44,6 +44,9 @@ std::string_view name(NoteKind kind) {
     case NoteKind::ClockConfirmed: return "clock_confirmed";
     case NoteKind::LimitReached: return "limit_reached";
     case NoteKind::LogOverBudget: return "log_over_budget";
+    case NoteKind::TunnelOpened: return "tunnel_opened";
+    case NoteKind::TunnelClosed: return "tunnel_closed";
+    case NoteKind::IsolatedSessionsClosed: return "isolated_sessions_closed";
 
     case NoteKind::LoginRefused: return "login_refused";
     case NoteKind::PeerFrameDropped: return "peer_frame_dropped";

@@ -82,6 +82,7 @@ enum class Concern : std::uint32_t {
   Scenario = 200,
   ColdRows = 201,
   SlowNodes = 210,
+  LastingFaults = 211,
 };
 
 __extension__ using Wide = unsigned __int128;

@@ -15,8 +15,10 @@
 #include "core/base/ids.h"
 #include "core/base/now.h"
 #include "core/node_sizes.h"
+#include "core/readiness.h"
 #include "proto/client.pb.h"
 #include "proto/state.pb.h"
+#include "sim/conditions.h"
 #include "sim/event_queue.h"
 #include "sim/flat_variant.h"
 #include "sim/model/logged.h"
@@ -311,6 +313,13 @@ struct NodeMeasured {  // what it holds now
   std::uint32_t node = 0;
   NodeSizes sizes;
   std::uint64_t memory_bytes = 0;
+  Readiness readiness = {};
+  std::size_t shards_led = 0;
+};
+struct SessionLags {  // Its client does not keep up, so the node holds its pushes back; or that is over.
+  std::uint32_t node = 0;
+  SessionId session;
+  bool on = false;
 };
 struct SessionQueued {  // more than its budget was handed out to a session and has not left
   std::uint32_t node = 0;
@@ -668,9 +677,16 @@ struct GrantsRetried {
   std::uint32_t node = 0;
   const RestoredGrants* grants = nullptr;
 };
-struct ServerFaultBegan {  // anything that may make a request fail, for this long
+struct ServerFaultBegan {  // anything that may make a request fail
   std::uint32_t node = 0;
-  Time length = 0;
+  Time length = 0;  // 0 if it is over at once, or if another fact reports its end
+};
+struct ConditionsChanged {
+  std::uint32_t node = 0;                  // unused
+  const Conditions* conditions = nullptr;  // valid while the fact is checked
+};
+struct ClockResumed {  // after a pause that its monotonic clock has not counted
+  std::uint32_t node = 0;
 };
 struct ClockFrozen {
   std::uint32_t node = 0;
@@ -706,6 +722,18 @@ struct FileGiven {  // or not, says the code
   CallId call;
   client::Code code{};
   std::vector<std::uint32_t> at = {};  // nodes that are said to have it
+};
+struct UploadBegan {  // The node has the whole file, and is asked to keep it.
+  std::uint32_t node = 0;
+  CallId call;
+  UserId user;
+  ConversationId conversation;
+};
+struct UploadEnded {
+  std::uint32_t node = 0;
+  CallId call;
+  client::Code code{};
+  std::string message;
 };
 struct BlobListed {  // that a replica's rows name, once all has settled
   std::uint32_t node = 0;
@@ -819,7 +847,7 @@ using FactKinds = FlatVariant<
     InvalidPayloadSent, BlobRowMissing, ApiSent, ApiRequested, ApiResponded, WebhookCalled, ShardRowsFound,
     PushServiceCalled, ChatObserved, HeartbeatLeft, ApiQueryLeft, RecoveryChecked, RunContinued, SessionObserved,
     GrantsRetried, CallObserved, OutboxObserved, SettingRequested, SettingsHeld, ScenarioEnded, ServerFaultBegan,
-    ClockFrozen>;
+    ClockFrozen, ConditionsChanged, ClockResumed, SessionLags, UploadBegan, UploadEnded>;
 
 // Copying, moving and destroying a fact need code for every kind, so only history.cc compiles them.
 struct Fact : FactKinds {

@@ -71,7 +71,7 @@
 #include "sim/invariants/i68_calls.h"
 #include "sim/invariants/i69_account_settings.h"
 #include "sim/invariants/i70_specification.h"
-#include "sim/invariants/i71_success.h"
+#include "sim/invariants/i71_progress.h"
 #include "sim/invariants/i72_slow_nodes.h"
 #include "sim/invariants/i73_unsent.h"
 #include "sim/invariants/i74_catch_up.h"
@@ -184,7 +184,9 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<Locality>(shape));
   invariants_.push_back(std::make_unique<CallAgreement>(model_));
   invariants_.push_back(std::make_unique<Specification>());
-  invariants_.push_back(std::make_unique<RequestsSucceed>());
+  auto progress = std::make_unique<Progress>(model_, limits, shards, shape);
+  progress_ = &progress->counts();
+  invariants_.push_back(std::move(progress));
   invariants_.push_back(std::make_unique<SlowNodes>(shape));
   invariants_.push_back(std::make_unique<UnsentMessages>());
   invariants_.push_back(std::make_unique<CatchUp>(limits, shape));

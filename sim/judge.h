@@ -13,6 +13,7 @@
 #include "sim/invariants/i07_everyone_told.h"
 #include "sim/invariants/invariant.h"
 #include "sim/model/model.h"
+#include "sim/progress_counts.h"
 
 namespace chasqui::sim {
 
@@ -64,6 +65,7 @@ class Judge {
   [[nodiscard]] const Model& model() const { return model_; }
   [[nodiscard]] bool has_violations() const { return violations_ > 0; }
   [[nodiscard]] std::uint64_t accepted() const { return kept_->accepted(); }
+  [[nodiscard]] const ProgressCounts& progress() const { return *progress_; }
   [[nodiscard]] Verdict finish(Time at, Ending ending);
   [[nodiscard]] const std::vector<std::unique_ptr<Invariant>>& invariants() const { return invariants_; }
 
@@ -77,6 +79,7 @@ class Judge {
   Sight sight_;
   Kept* kept_;
   const EveryoneTold* told_;
+  const ProgressCounts* progress_;
   std::uint64_t sent_ = 0;        // messages
   std::uint64_t violations_ = 0;  // of those that judge
 };

@@ -14,6 +14,9 @@ void PeerTap::frame_out(const std::string& bytes, std::vector<Fact>& facts) {
     facts.push_back(ContractBroken{node_, "it sent a peer bytes that are no PeerFrame"});
     return;
   }
+  // A frame in a tunnel counts once, at its sender.
+  if (const peer::Tunnel& tunnel = frame_.tunnel(); !tunnel.frame().empty() && tunnel.path(0) == node_ + 1)
+    return frame_out(std::string(tunnel.frame()), facts);
   for (const peer::RaftMessage& one : frame_.raft().messages()) message(one, facts);
   if (frame_.has_registration()) {
     std::uint64_t& round = registered_[frame_.registration().shard()];

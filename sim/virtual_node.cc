@@ -92,6 +92,7 @@ void VirtualNode::kill() {
   run_pending = false;
   wake_at = no_time;
   frozen_until = 0;
+  mono_stopped_at.reset();
   late_ticks = 0;
   flush_applied.clear();
   told = {};

@@ -35,9 +35,6 @@ Report World::run() {
   Parts& world = *parts_;
   const Plan& plan = course.plan();
   world.rare_branches.begin();
-  // Requests for newer features fail until an upgrade has finished.
-  if (std::ranges::count(plan.items, ItemKind::Upgrade, &Item::kind) > 0)
-    course.see(ServerFaultBegan{0, Time{plan.seconds} * second + settle_bound_of(plan)});
   for (const auto& node : world.nodes) world.nodes.rises(*node);
   for (const auto& device : world.devices) {
     const std::uint64_t bits = course.noise(Concern::Connect, device->index, 0);
@@ -62,6 +59,7 @@ Report World::run() {
     world.happens(*event);
     world.traffic.count_each_minute();
     world.recovery_points.sample();
+    world.survey.sample();
   }
   world.traffic.count();
 

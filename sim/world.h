@@ -104,6 +104,7 @@ struct Report {
   std::map<std::string, std::uint64_t> marks;    // of the core's rare branches: how often each was reached
   std::map<std::string, std::uint64_t> answers;  // that nodes have given, by request and code
   std::uint64_t records = 0;                     // of the trace hash
+  ProgressCounts progress;
 };
 
 class Course;

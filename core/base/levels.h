@@ -85,6 +85,7 @@ constexpr std::uint32_t deletion_audit = 18;    // the deletion of a group has a
 constexpr std::uint32_t scim_evictions = 18;    // a SCIM client can remove a member whom it has not listed
 constexpr std::uint32_t staged_intents = 18;    // a store can be in the middle of installing a snapshot
 constexpr std::uint32_t retained_logs = 18;     // the log on disk is kept for an absent replica
+constexpr std::uint32_t tunnels = 18;           // nodes without a link exchange requests through other nodes
 constexpr std::uint32_t newest = 18;            // that this program applies
 
 }  // namespace chasqui::levels

@@ -777,6 +777,14 @@ void Gateway::drain(Now now, std::uint64_t spread_draw, bool are_others, Outputs
   }
 }
 
+void Gateway::close_all(const std::string& reason, Outputs& out) {
+  while (!all_.empty()) {
+    const SessionId id = *all_.begin();
+    out.push_back(SessionClose{id, close_going_away, reason});
+    forget(id);
+  }
+}
+
 void Gateway::tick(Now now, Outputs& out) {
   while (!leaving_.empty() && leaving_.begin()->first <= now.mono) {
     const SessionId id = leaving_.begin()->second;

@@ -170,6 +170,9 @@ class Gateway {
 
   // `are_others`: other nodes are there to go to at once. Else each is told to wait, by `spread_draw` for another time.
   void drain(Now now, std::uint64_t spread_draw, bool are_others, Outputs& out);
+  [[nodiscard]] bool is_draining() const { return draining_; }
+  // Closes all connections without a GoAway, so that each client reconnects with its own backoff.
+  void close_all(const std::string& reason, Outputs& out);
   void tick(Now now, Outputs& out);
   [[nodiscard]] MonoTime next_deadline() const;
   // When tick() has unread counts to send. Unlike next_deadline(), this may wait for a background tick.

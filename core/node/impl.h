@@ -6,6 +6,7 @@
 //   requests.cc  what sessions ask, and of which shard
 //   serving.cc   what leaders are asked, here and from other nodes
 //   peers.cc     frames of other nodes, links that come and go, the beat
+//   availability.cc  readiness, isolation, and the nodes to which tunnels are needed
 //   leaders.cc   who leads what
 //   map_in_force.cc  nodes and replicas that come and go
 //   integrity.cc  inputs about damage, verification and the clock
@@ -38,6 +39,7 @@
 #include "core/node/cluster/feature_level.h"
 #include "core/node/cluster/health_monitor.h"
 #include "core/node/cluster/holdings.h"
+#include "core/node/cluster/isolation.h"
 #include "core/node/cluster/leader_news.h"
 #include "core/node/cluster/leadership.h"
 #include "core/node/cluster/liveness.h"
@@ -45,6 +47,7 @@
 #include "core/node/cluster/membership.h"
 #include "core/node/cluster/neighbours.h"
 #include "core/node/cluster/node_stores.h"
+#include "core/node/cluster/tunnels.h"
 #include "core/node/inspection.h"
 #include "core/node/integrity/clock_guard.h"
 #include "core/node/integrity/repair.h"
@@ -79,17 +82,19 @@
 
 namespace chasqui {
 
-class Node::Impl final : private Service, private ShardAsks::Leader {
+class Node::Impl final : private Service, private ShardAsks::Leader, private Tunnels::Owner {
  public:
   Impl(const NodeConfig& config, const meta::SharedMap& map, Store& store, std::vector<ReplicaImage> log,
        const Seed& seed);
   void step(Now now, Input input, Outputs& out);
   [[nodiscard]] MonoTime next_deadline() const;
   [[nodiscard]] std::size_t shards_led() const { return shards_.count_led(); }
-  [[nodiscard]] bool reaches_majority() const { return leadership_.reaches_majority(); }
+  [[nodiscard]] bool reaches_majority() const;
+  [[nodiscard]] Readiness readiness() const;
+  void route(PeerSend& send) const { tunnels_.route(send); }
   [[nodiscard]] bool ready() const { return started_ && replay_.is_over() && router_.all_led(); }
   [[nodiscard]] bool is_forming() const;
-  [[nodiscard]] bool is_peer(NodeId node) const;
+  [[nodiscard]] bool is_peer(NodeId node) const override;
   [[nodiscard]] NodeId best_node_for(std::string_view first_message) const;
 
   [[nodiscard]] bool handed_over() const { return leadership_.handed_over(); }
@@ -190,7 +195,14 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   // Returns whether a replica has changed its role.
   [[nodiscard]] bool take(Now now, NodeId from, peer::RaftFrame& frame, Outputs& out);
   void take(Now now, NodeId from, const peer::Clock& clock, Outputs& out);
+  void take(Now now, PeerFrame& in, peer::Tunnel& tunnel, Outputs& out);
   void beat(Now now, Outputs& out);  // each second, with peers
+
+  // availability.cc
+  void close_isolated_sessions(Now now, Outputs& out);
+  [[nodiscard]] std::vector<NodeId> nodes_to_tunnel_to(Now now) const;
+  void tunnel_opened(NodeId node) override;
+  void path_ended(NodeId node) override;  // a link or a tunnel
 
   // leaders.cc
   void take(Now now, NodeId from, const peer::Leads& leads, Outputs& out);
@@ -256,12 +268,15 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   Pressure pressure_;
   ClockGuard clock_{config_, placement_};
   Liveness liveness_{config_, shards_};
+  Isolation isolation_;
+  Tunnels tunnels_;
 
   // The loop's own.
   bool started_ = false;
   std::uint32_t region_ = 0;
   bool is_unsettled_ = false;                             // the last step left its work to the next one
   MonoTime now_;                                          // of the last step
+  WallTime wall_;                                         // likewise
   std::vector<AppliedEntry> applied_;                     // in it
   MonoTime applied_at_;                                   // when something was applied last,
   std::size_t applied_then_ = 0;                          // and how many commands at that moment

@@ -35,6 +35,7 @@ void Node::Impl::check_invariants(std::span<const ShardId> concerned) const {
   peers_.check_invariants(config_.node);
   clock_.check_invariants(now_);
   repair_.check_invariants();
+  tunnels_.check_invariants();
   for (const ShardId id : concerned) {
     const Shard& shard = shards_.at(id);
     const bool is_timed = shard.timer == MonoTime::never() || timers_.contains({shard.timer, id});

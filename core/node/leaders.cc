@@ -89,7 +89,8 @@ void Node::Impl::correct(NodeId from, const peer::PeerFrame& frame) {
 void Node::Impl::leader_known(Now now, ShardId shard, Outputs& out) {
   news_.add(shard);
   const NodeId leader = router_.of(shard).leader;
-  if (neighbours_.are_few() && neighbours_.is_missed(leader)) {  // it says what it leads once there is a link
+  // It announces what it leads once there is a link or a tunnel.
+  if (neighbours_.are_few() && neighbours_.is_missed(leader) && !tunnels_.is_open(leader)) {
     router_.leads(shard, NodeId(), router_.term(shard));
     peers_.knock(leader);
   }

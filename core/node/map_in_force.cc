@@ -31,6 +31,7 @@ void Node::Impl::take_processes(Now now, Outputs& out) {
     PeerUnreachable removed{node, true};
     input(now, removed, out);
     neighbours_.forget(node);
+    tunnels_.forget(node, out);
   }
   const bool was_large = neighbours_.is_large();
   placement_ = next;
@@ -44,6 +45,7 @@ void Node::Impl::take_processes(Now now, Outputs& out) {
     for (const ShardId shard : placement_.raft_groups()) news_.add(shard);
   }
   beat_due_ = is_alone() ? MonoTime::never() : earlier(beat_due_, now.mono + seconds(1));
+  if (is_removed) close_isolated_sessions(now, out);  // It may have no beat any more.
   for (const auto& [node, level] : std::exchange(strangers_, {})) {
     PeerReachable linked{node, level};
     input(now, linked, out);

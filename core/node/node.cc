@@ -74,6 +74,7 @@ Node::Impl::Impl(const NodeConfig& config, const meta::SharedMap& map, Store& st
       gateway_(config_.limits, config_.accounts, config.shards),
       router_(config.node, config.shards),
       shards_(config.shards),
+      tunnels_(config_, neighbours_, peers_, *this, first_8(view(blake2b_256(view(seed)))) >> 1),
       stores_(config.node, map, config_.maps.get(), placement_, config.shards, peers_),
       rows_(config_.limits, store, shards_),
       proposals_(config_.limits, pressure_, clock_, shards_, router_, stores_, peers_,
@@ -158,6 +159,8 @@ void Node::Impl::start(Now now, Outputs& out) {
 
 void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   const bool stood_still = now.mono - now_ > frozen_after;
+  // A hypervisor may stop the monotonic clock during a pause, and only correct the wall clock afterwards.
+  const bool may_have_stood_still = now.wall.ms - std::exchange(wall_, now.wall).ms > frozen_after.ns / 1'000'000;
   now_ = now.mono;
   applied_.clear();
   tick_.observe(now);
@@ -166,7 +169,7 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   if (stood_still) liveness_.resumed(now);
   if (!started_) {
     start(now, out);
-  } else if (stood_still && !is_alone()) {
+  } else if ((stood_still || may_have_stood_still) && !is_alone()) {
     sessions_.doubt(now, out);
     asks_.look_at_waiting(now, out);
   }
@@ -197,6 +200,7 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   if (asks_.next_deadline() <= now.mono) asks_.expire(now, out);
   if (leadership_.disk_due() <= now.mono) leadership_.judge_disk(now, out);
   if (beat_due_ <= now.mono) beat(now, out);
+  if (isolation_.next_deadline() <= now.mono) close_isolated_sessions(now, out);
   sessions_.renew_due(now, out);
   if (moves_due_ <= now.mono) move_replicas(now, out);
   receipts_.repeat_acks(now);
@@ -214,7 +218,10 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
     Shard* shard = shards_.led(id);
     return shard == nullptr ? std::nullopt : std::optional(shard->leading->registry.stamp(to, now));
   };
+  const std::size_t first_frame = out.size();
   peers_.flush(now, stamp, out);
+  if (tunnels_.is_empty()) return;
+  for (std::size_t i = first_frame; i < out.size(); ++i) tunnels_.route(std::get<PeerSend>(out[i]));
 }
 
 void Node::Impl::set_timer(Shard& shard, Now now) {
@@ -266,6 +273,7 @@ MonoTime Node::Impl::next_deadline() const {
                    log_trim_.next_deadline(),
                    tasks_.next_deadline(),
                    liveness_.next_deadline(),
+                   isolation_.next_deadline(),
                    sessions_.next_deadline(),
                    losses_.next_deadline(),
                    refresher_.next_deadline()});

@@ -14,7 +14,8 @@ constexpr std::size_t strangers_max = 65'536;
 // These frames may share the rest of their step with the next input. Any other frame takes full effect first.
 bool is_chat_traffic(const peer::PeerFrame& frame) {
   return frame.has_raft() || frame.has_asks() || frame.has_answers() || frame.has_tells() || frame.has_notify() ||
-         frame.has_notifies() || frame.has_notify_ack() || frame.has_receipts() || frame.has_ephemerals();
+         frame.has_notifies() || frame.has_notify_ack() || frame.has_receipts() || frame.has_ephemerals() ||
+         frame.has_tunnel();
 }
 
 }  // namespace
@@ -69,6 +70,8 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
       return;
     }
     case peer::PeerFrame::kClock: return take(now, in.from, frame.clock(), out);
+    case peer::PeerFrame::kTunnel: return take(now, in, *frame.mutable_tunnel(), out);
+    case peer::PeerFrame::kTunnelPaths: return tunnels_.take(now, in.from, frame.tunnel_paths());
     case peer::PeerFrame::kLeaderNews:
       if (!neighbours_.is_large()) break;
       return take(now, in.from, frame.leader_news(), out);
@@ -151,6 +154,14 @@ void Node::Impl::take(Now now, NodeId from, const peer::Clock& clock, Outputs& o
   leadership_.told(now, from, clock, out);
 }
 
+void Node::Impl::take(Now now, PeerFrame& in, peer::Tunnel& tunnel, Outputs& out) {
+  const NodeId origin = tunnels_.take(now, in, tunnel, out);
+  if (!origin) return;
+  PeerFrame carried{origin, std::move(*tunnel.mutable_frame()), in.more_follow};
+  input(now, carried, out);
+  in.more_follow = carried.more_follow;
+}
+
 // ------------------------------------------------------------------------------------------------------------ links
 
 void Node::Impl::input(Now now, PeerReachable& in, Outputs& out) {
@@ -161,7 +172,7 @@ void Node::Impl::input(Now now, PeerReachable& in, Outputs& out) {
   feature_level_.peer_runs(in.node, in.level);
   losses_.peer_runs(in.node, in.level);
   if (feature_level_.is_older(in.node)) {  // its links refuse it too: it is as good as not there
-    PeerUnreachable refused{in.node};
+    PeerUnreachable refused{.node = in.node, .is_refused = true};
     return input(now, refused, out);
   }
   if (leadership_.is_reachable(
@@ -169,6 +180,7 @@ void Node::Impl::input(Now now, PeerReachable& in, Outputs& out) {
     PeerUnreachable broken{in.node};
     input(now, broken, out);
   }
+  tunnels_.linked(in.node, in.level, out);
   state_transfer_.reachable(now, in.node, out);
   leadership_.reachable(now, in.node);
   neighbours_.reachable(in.node, in.level);
@@ -193,13 +205,12 @@ void Node::Impl::input(Now now, PeerUnreachable& in, Outputs& out) {
   leadership_.unreachable(now, in.node);
   clock_.forget_peer(now, in.node);
   neighbours_.unreachable(now, in.node);
-  router_.lost(in.node);
-  asks_.lost(in.node);
+  tunnels_.unlinked(in, out);
+  if (!tunnels_.is_open(in.node)) path_ended(in.node);
   for (Shard* shard : shards_.held()) {
     const ReplicaId peer = stores_.replica_of(shard->id, in.node);
     shard->replica.link(peer, false);
     if (in.is_dead || CHASQUI_CANARY("cut_taken_for_death")) shard->replica.peer_gone(now, peer);
-    if (shard->led()) shard->leading->registry.drop_node(in.node);
     shards_.touch(shard->id);
   }
 }
@@ -213,6 +224,8 @@ void Node::Impl::beat(Now now, Outputs& out) {
   leadership_.judge_disk(now, out);
   leadership_.tell_clock(now);
   leadership_.knock(now);
+  tunnels_.beat(now, nodes_to_tunnel_to(now), out);
+  close_isolated_sessions(now, out);
   news_.seek(now, [this](ShardId shard) { return waits_for(shard); });
   const auto is_linked = [this](NodeId node) { return leadership_.is_reachable(node); };
   if (neighbours_.is_large()) feature_level_.gather(is_linked, out);

@@ -156,6 +156,7 @@ struct Leading {
   MonoTime transfer_due;  // then, if another should have it
   NodeId handing_to;      // it is being handed over: nothing is proposed meanwhile
   MonoTime handing_until;
+  MonoTime successor_due;  // A slow disk has synced its vote by then. A new entry would make it lose the election.
 };
 
 struct Shard {

@@ -207,6 +207,7 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
     if (auto* event = std::get_if<shard::EventStored>(&consequence)) {
       expiry_.stored(shard, event->expires_ms);
       ++shard.events_as_leader;
+      if (event->audience) receipts_.event_stored(now, shard, event->conversation, event->audience->size());
       events.push_back({event->conversation, event->seq, std::move(event->event), std::move(event->audience),
                         event->messages, now.wall});
     } else if (auto* erasure = std::get_if<shard::ErasureScheduled>(&consequence)) {

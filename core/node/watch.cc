@@ -70,6 +70,7 @@ NodeWatch Node::Impl::watch(Now now) const {
   if (!started_) return watch;
   scrub_.report(now, watch);
   watch.retained_log_bytes = log_keeper_.retained_bytes();
+  watch.tunnels = tunnels_.count_open();
   watch.copies = state_transfer_.copies(now);
   watch.is_store_damaged = repair_.is_damaged();
   watch.is_rebuilding = repair_.is_rebuilding();

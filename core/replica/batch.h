@@ -35,16 +35,14 @@ class Batch {
       return false;
     }
     bytes_ += bytes.size();
-    const MonoTime wait_end = now.mono + milliseconds(static_cast<std::int64_t>(limits_.command_wait_ms_max));
-    waiting_.push_back({std::move(bytes), std::move(origin), earlier(deadline, wait_end),
-                        command.has_send() ? now.mono : MonoTime::never()});
+    waiting_.push_back({std::move(bytes), std::move(origin), now.mono, deadline, command.has_send()});
     return true;
   }
 
   // The origins of commands that must not be proposed any more. Only from the front: those behind came later, and a
   // shorter deadline of theirs is looked at when they get there.
   void take_expired(Now now, std::vector<Origin>& expired) {
-    while (!waiting_.empty() && waiting_.front().until <= now.mono) {
+    while (next_deadline() <= now.mono) {
       expired.push_back(std::move(waiting_.front().origin));
       bytes_ -= waiting_.front().bytes.size();
       waiting_.pop_front();
@@ -70,7 +68,7 @@ class Batch {
       Waiting& next = waiting_.front();
       if (!origins.empty() && entry.size() + next.bytes.size() + 8 > limits_.raft_entry_bytes_max) break;
       append_field(entry, next.bytes);
-      if (next.message_added_at != MonoTime::never()) on_message(next.message_added_at);
+      if (next.is_message) on_message(next.added_at);
       bytes_ -= next.bytes.size();
       origins.push_back(std::move(next.origin));
       waiting_.pop_front();
@@ -95,14 +93,22 @@ class Batch {
     CHASQUI_ASSERT(bytes == bytes_, "what waits is counted");
     CHASQUI_ASSERT(waiting_.size() <= limits_.shard_waiting_commands_max, "one more is not taken");
   }
-  [[nodiscard]] MonoTime next_deadline() const { return waiting_.empty() ? MonoTime::never() : waiting_.front().until; }
+  // Commands that all fit into the next entry wait for a slow disk, and not for each other. Rejecting them would shed
+  // no load, so they may wait longer.
+  [[nodiscard]] MonoTime next_deadline() const {
+    if (waiting_.empty()) return MonoTime::never();
+    const bool fits = waiting_.size() <= limits_.raft_entry_commands_max && bytes_ <= limits_.raft_entry_bytes_max;
+    const auto wait_ms = static_cast<std::int64_t>(limits_.command_wait_ms_max * (fits ? 3 : 1));
+    return earlier(waiting_.front().deadline, waiting_.front().added_at + milliseconds(wait_ms));
+  }
 
  private:
   struct Waiting {
     std::string bytes;
     Origin origin;
-    MonoTime until;             // dropped if it is not proposed by then
-    MonoTime message_added_at;  // never(): the command is not a message
+    MonoTime added_at;
+    MonoTime deadline;
+    bool is_message = false;
   };
 
   // As protobuf would write `repeated Command commands = 2`, without encoding the command twice.

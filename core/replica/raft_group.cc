@@ -133,7 +133,7 @@ void RaftGroup::start_library(Outputs& out) {
 // ------------------------------------------------------------------------------------------------------------ events
 
 void RaftGroup::timeout(Now now, Outputs& out) {
-  if (!running() || is_quiesced() || waits_for_disk()) return;
+  if (!running() || is_quiesced() || waits_for_disk() || (!is_leader() && now.mono < patient_until_)) return;
   now_ = now;
   clock_.advance(now.mono);
   // Rule 20: a spurious one on a leader sends every follower back to probe and resends its window.
@@ -350,7 +350,8 @@ MonoTime RaftGroup::deadline() const {
   // The library wants to look at its quorum each election timeout. An only server has nobody to lose: its timeout would
   // set that timer back and do nothing else (timeout.c:timeoutLeader), so it sleeps until something comes.
   if (is_only_server()) return MonoTime::never();
-  return clock_.at(raft_timeout(&raft_));
+  const MonoTime due = clock_.at(raft_timeout(&raft_));
+  return is_leader() ? due : std::max(due, patient_until_);
 }
 
 bool RaftGroup::is_only_server() const {

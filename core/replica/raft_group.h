@@ -287,6 +287,8 @@ class RaftGroup {
   raft_time submitted_ = 0;       // last SUBMIT
   bool answering_stale_ = false;  // the message under way is of an older term (rule 8)
   bool gives_way_ = false;        // to another candidate, until the next timeout (rule 26)
+  MonoTime vote_written_at_;      // or the term
+  MonoTime patient_until_;        // rule 28: it does not stand for election before
   std::set<ReplicaId> votes_;     // for this candidate in its term, including its own; empty if it has not stood in it
   struct {
     ReplicaId leader;

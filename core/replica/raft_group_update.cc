@@ -29,6 +29,7 @@ void RaftGroup::absorb(const raft_update& update, Offered offered, Outputs& out)
     if (hard_state) append.hard_state = HardState{RaftTerm(raft_.current_term), ReplicaId(raft_.voted_for)};
     if (entries) take_entries(update, offered, append);
     give_write(append);
+    if (hard_state) vote_written_at_ = now_.mono;
     if (hard_state && rules_->persist_before_send && !CHASQUI_CANARY("vote_before_durable"))
       fence_.raise(writes_.given());  // rule 1
   }

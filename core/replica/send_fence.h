@@ -27,7 +27,7 @@ class SendFence {
   [[nodiscard]] bool is_raised(std::uint64_t synced) const { return fence_ > synced; }
 
   void send(peer::RaftMessage message, std::uint64_t synced, std::vector<peer::RaftMessage>& out) {
-    if (waiting_.empty() && fence_ <= synced) {
+    if (waiting_.empty() && !is_raised(synced)) {
       out.push_back(std::move(message));
     } else if (waiting_.size() < waiting_max) {
       waiting_.push_back({fence_, std::move(message)});

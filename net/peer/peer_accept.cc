@@ -260,6 +260,7 @@ void PeerLinks::on_hello_refused(PeerLink& link, const PeerRefusal& refusal, Pro
   link.finish(refusal.reason, refusal.sentence, refusal.lost_epoch);
   if (dialled != nullptr) {
     failed(*dialled, absl::FailedPreconditionError(refusal.sentence));
+    report_refusal(*dialled);
   }
 }
 

@@ -254,6 +254,7 @@ void PeerLinks::failed(Peer& peer, const absl::Status& why, const peer::PeerClos
   } else if (peer.told != Peer::Told::Dead) {
     tell(peer, Peer::Told::Unreachable);
   }
+  if (closing.reason() == peer::PeerClosing::REFUSED) report_refusal(peer);
   constexpr unsigned probes_max = 6;
   peer.probes = was_linked ? !absl::IsNotFound(why) : peer.probes && peer.failures < probes_max;
   const unsigned failures = peer.failures++;
@@ -270,6 +271,10 @@ void PeerLinks::failed(Peer& peer, const absl::Status& why, const peer::PeerClos
     peer.waits = false;
     dial_if_needed(peer);
   });
+}
+
+void PeerLinks::report_refusal(Peer& peer) {
+  if (!peer.link && !std::exchange(peer.was_refused, true)) owner_.on_peer_refused(peer.process.process);
 }
 
 // Full jitter (design_reference.md, Overload).
@@ -311,6 +316,7 @@ void PeerLinks::stand(Peer& peer, std::shared_ptr<PeerLink> link) {
   peer.link = std::move(link);
   peer.stood_since = mono_now();
   peer.refusal.clear();
+  peer.was_refused = false;
   unmet_since_.erase(peer.number);
   peer.report.reset();  // The process may have been restarted with a version that sends none.
   if (!report_frame_.empty()) peer.link->say(report_frame_);

@@ -75,6 +75,9 @@ class PeerLinksOwner {
   virtual void on_peer_reachable(ProcessId process, std::uint32_t level) = 0;
   // `is_dead`: its machine says that nobody listens at its address any more. May follow one that was not known to be.
   virtual void on_peer_unreachable(ProcessId process, bool is_dead) = 0;
+  // A connection that this process has dialled was refused by either side. It follows on_peer_unreachable(), once until
+  // the next link.
+  virtual void on_peer_refused(ProcessId /*process*/) {}
   // An authenticated member has this many shards. Called before its link is accepted, or refused for a different count.
   virtual void on_peer_shards(ShardCount /*shards*/) {}
   // Whether an authenticated member is of this cluster, and is the only process with its data directory.
@@ -183,6 +186,7 @@ class PeerLinks final : private PeerLinkOwner {
     PeerIdentity identity;                // as it said last
     std::optional<peer::NodeReport> report;
     std::string refusal;           // see refusals()
+    bool was_refused = false;      // by either side, since the last link
     std::unique_ptr<Timer> timer;  // until the next try
     bool waits = false;            // for the timer
     unsigned failures = 0;         // in a row
@@ -211,6 +215,7 @@ class PeerLinks final : private PeerLinkOwner {
   [[nodiscard]] static bool is_free(const Peer& peer) {
     return !peer.link && !peer.dial && !peer.outgoing && !peer.candidate && !peer.waits && !peer.process.is_removed;
   }
+  void report_refusal(Peer& peer);
   void stop_dialling(Peer& peer);
   static void drop_candidate(Peer& peer);
   void take_slot(Peer& peer);

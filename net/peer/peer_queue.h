@@ -23,7 +23,7 @@ struct PeerMail {
   NodeId to;
   std::string bytes;  // a peer.PeerFrame
   // Instead of a frame: a word on `from`, which keeps its place among them and is never dropped.
-  enum class Word : std::uint8_t { None, Reachable, Unreachable, Dead } word = Word::None;
+  enum class Word : std::uint8_t { None, Reachable, Unreachable, Dead, Refused } word = Word::None;
   std::uint32_t level = levels::first;  // of a Reachable: the highest that its program applies
 };
 

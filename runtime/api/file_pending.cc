@@ -41,7 +41,12 @@ void FileRequests::await_arrival(CallId call, const std::string& hash, const Fil
   on_disk(
       call, [this, hash] { return files_.is_arriving(hash); },
       [this, call, time = time_for_bytes(granted.size_bytes), again = std::move(again)](bool is_arriving) {
-        if (is_arriving) allow_time(call, time);
+        if (is_arriving) {
+          allow_time(call, time);
+        } else if (files_.health != nullptr && files_.health->is_suspect(Dependency::Attachments)) {
+          const char* const why = "this node cannot write the file to its disk: try another server";
+          return refuse(call, {call, unavailable, why, 2'000, 0, {}});
+        }
         if (again_later(call, again)) return;
         if (at(call).allowed) return answer_pending(call);
         refuse(call, {call, unavailable, "the file is still being copied to this node: try again", 2'000, 0, {}});

@@ -131,6 +131,7 @@ void PeerExchange::take(std::size_t node, std::vector<Input>& inputs) {
       case PeerMail::Word::Reachable: inputs.emplace_back(PeerReachable{mail.from, mail.level}); break;
       case PeerMail::Word::Unreachable: inputs.emplace_back(PeerUnreachable{mail.from, false}); break;
       case PeerMail::Word::Dead: inputs.emplace_back(PeerUnreachable{mail.from, true}); break;
+      case PeerMail::Word::Refused: inputs.emplace_back(PeerUnreachable{.node = mail.from, .is_refused = true}); break;
     }
   }
 }

@@ -91,6 +91,7 @@ class PeerExchange final : private PeerLinksOwner {
   void on_peer_unreachable(ProcessId process, bool is_dead) override {
     tell(process, is_dead ? PeerMail::Word::Dead : PeerMail::Word::Unreachable);
   }
+  void on_peer_refused(ProcessId process) override { tell(process, PeerMail::Word::Refused); }
   void on_peer_shards(ShardCount shards) override {
     if (on_shards_) on_shards_(shards);
   }

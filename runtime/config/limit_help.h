@@ -38,7 +38,8 @@ constexpr Help hello_burst{"Hellos", "Burst of Hello requests admitted after an 
 constexpr Help deadline_ms_max{
     "ms", "Request timeout. The request then fails with UNAVAILABLE if it was not proposed, or ABORTED if it was."};
 constexpr Help command_wait_ms_max{"ms",
-                                   "Time that a command may wait to be proposed before it fails with UNAVAILABLE."};
+                                   "Time that a command may wait to be proposed before it fails with UNAVAILABLE. It "
+                                   "may wait three times as long if all waiting commands fit into one entry."};
 constexpr Help shard_waiting_commands_max{
     "commands", "Commands queued for proposal per shard. Excess requests fail with RESOURCE_EXHAUSTED."};
 constexpr Help shard_waiting_bytes_max{

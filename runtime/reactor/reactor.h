@@ -34,7 +34,6 @@
 #include "runtime/json_api/request_body.h"
 #include "runtime/maintenance/store_maintenance.h"
 #include "runtime/media/blob_puller.h"
-#include "runtime/reactor/isolation.h"
 #include "runtime/reactor/load_meter.h"
 #include "runtime/reactor/log_thread.h"
 #include "runtime/reactor/pressure.h"
@@ -218,7 +217,6 @@ class Reactor final : public ServerOwner, public AdminOwner {
   MonoTime deadline_armed_ = MonoTime::never();
   Timer stop_timer_{io_.get_executor()};
   Timer log_timer_{io_.get_executor()};
-  Isolation isolation_;
   bool log_watched_ = false;
   StuckWrite stuck_write_;
   bool is_disk_hung_ = false;

@@ -27,7 +27,7 @@ constexpr auto log_look_interval = std::chrono::seconds(5);
 
 std::vector<std::string> Reactor::why_not_ready() {
   std::vector<std::string> reasons = why_node_not_ready();
-  if (!node_.ready() || !owner_.are_all_ready()) {
+  if (node_.readiness().lacks_leaders || !owner_.are_all_ready()) {
     reasons.insert(reasons.begin() + (is_stopping_ ? 1 : 0), "shards have no leader yet");
   }
   return reasons;
@@ -40,7 +40,7 @@ std::vector<std::string> Reactor::why_node_not_ready() {
   }
   if (std::string why = why_elsewhere(); !why.empty()) {
     reasons.push_back(std::move(why));
-  } else if (node_.is_forming()) {
+  } else if (node_.readiness().is_forming) {
     reasons.emplace_back(withdrawal_reason(Withdrawal::Forming));
   }
   return reasons;
@@ -68,7 +68,7 @@ void Reactor::on_proxy_mismatch(ProxyMismatch mismatch, const Address& peer) {
 }
 
 std::string Reactor::why_elsewhere() {
-  if (!node_.reaches_majority()) return "the node cannot reach a majority of the cluster";
+  if (node_.readiness().lacks_majority) return std::string(no_majority_reason);
   return withdrawal_reason(owner_.withdrawal());
 }
 
@@ -77,13 +77,6 @@ void Reactor::close_unserved_sessions(MonoTime time) {
     next_closing_ = time + seconds(5);
     server_.close_sessions(why_elsewhere() + ": try another server");
   }
-  // A node that still leads a shard keeps its sessions, because the nodes that it misses may be down.
-  const bool is_isolated =
-      !node_.ready() && server_.sessions() > 0 && !node_.reaches_majority() && node_.shards_led() == 0;
-  if (!isolation_.has_lasted(time, is_isolated)) return;
-  logging::log(Level::Warn, "closing all sessions, because this node cannot reach a majority of the cluster",
-               {{"sessions", server_.sessions()}});
-  server_.close_sessions(why_elsewhere() + ": try another server");
 }
 
 void Reactor::take(const Note& note, Now now) {
@@ -143,6 +136,7 @@ void Reactor::add_watch(boost::json::object& stats) {
   const NodeWatch watch = node_.watch(now());
   stats["shards_without_leader"] = watch.shards_without_leader;
   stats["replicas_behind"] = watch.replicas_behind;
+  stats["peer_tunnels"] = watch.tunnels;
   stats["log_retained_bytes"] = watch.retained_log_bytes;
   stats["scrubbed_bytes"] = watch.scrubbed_bytes;
   stats["shards_unverified"] = watch.shards_unverified;

@@ -70,6 +70,8 @@ constexpr Figure all_figures[] = {
      "Number of replicas on this node that have no contact with a leader or are catching up."},
     {"chasqui_log_retained_bytes", MetricType::Gauge, "log_retained_bytes", 1, "",
      "Bytes of Raft log that this node keeps on disk for replicas that are absent or catching up."},
+    {"chasqui_peer_tunnels", MetricType::Gauge, "peer_tunnels", 1, "",
+     "Number of tunnels, through which this node's threads reach threads of nodes that they have no link to."},
     {"chasqui_store_damaged", MetricType::Gauge, "store_damaged", 1, "",
      "1 if this node has found damage in its store."},
     {"chasqui_store_rebuilding", MetricType::Gauge, "store_rebuilding", 1, "",

@@ -47,6 +47,8 @@ Level level_of(NoteKind kind) {
     case NoteKind::NodeDegraded:  // WarningLog explains it.
     case NoteKind::NodeRecovered:
     case NoteKind::ClockConfirmed:
+    case NoteKind::TunnelOpened:
+    case NoteKind::TunnelClosed:
     case NoteKind::Draining: return Level::Info;
     case NoteKind::SnapshotLost:
     case NoteKind::SnapshotGivenUp:
@@ -58,6 +60,7 @@ Level level_of(NoteKind kind) {
     case NoteKind::ClockUnconfirmed:
     case NoteKind::LimitReached:
     case NoteKind::LogOverBudget:
+    case NoteKind::IsolatedSessionsClosed:
     case NoteKind::PressureChanged: return Level::Warn;
     case NoteKind::ReplicaDiffers:
     case NoteKind::MalformedEntry:
@@ -181,6 +184,11 @@ void write_line(const Note& note, Level level) {
                            {"action",
                             "A replica that lacks these entries must copy the shard. To keep more of them, free some "
                             "disk space or raise limits.log_retention_disk_percent."}});
+    case NoteKind::TunnelOpened: return logging::log(level, sentence, {{"node", note.a}, {"via", note.b}});
+    case NoteKind::IsolatedSessionsClosed:
+      return logging::log(level, "closing all sessions, because this node cannot reach a majority of the cluster",
+                          {{"sessions", note.a}});
+    case NoteKind::TunnelClosed:
     case NoteKind::RepairStarted: return logging::log(level, sentence, {{"node", note.a}});
     case NoteKind::RepairFinished:
       return logging::log(level, sentence,

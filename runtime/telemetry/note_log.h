@@ -18,7 +18,7 @@ class NoteLog {
 
   [[nodiscard]] std::uint64_t count(NoteKind kind) const { return counts_[static_cast<std::size_t>(kind)]; }
   [[nodiscard]] static std::string_view name(NoteKind kind);
-  static constexpr std::size_t kinds = static_cast<std::size_t>(NoteKind::LogOverBudget) + 1;
+  static constexpr std::size_t kinds = static_cast<std::size_t>(NoteKind::IsolatedSessionsClosed) + 1;
 
   struct Rejections {
     std::uint64_t count = 0;

@@ -67,7 +67,7 @@ struct ApiExchange {
 
   client::Code code = client::UNAVAILABLE;
   client::ErrorDetails::Reason reason{};
-  bool is_overloaded = false;  // the command expired in its shard's queue
+  std::string message;  // of an error
   std::shared_ptr<const Message> response;
 };
 

@@ -80,7 +80,7 @@ bool HttpClients::respond(const VirtualNode& node, const Answer& answer,
   const Attempt& attempt = found.mapped();
   ApiExchange done = attempt.exchange;
   done.code = static_cast<client::Code>(answer.code);
-  done.is_overloaded = answer.message.starts_with("the shard is overloaded");
+  done.message = answer.message;
   done.response = std::move(response);
   if (client::ErrorDetails details; details.ParseFromString(answer.details)) done.reason = details.reason();
   if (tracing())

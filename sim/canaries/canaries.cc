@@ -594,6 +594,9 @@ constexpr Canary all_canaries[] = {
     {591, "slow_without_comparison", "a node gives way although its peers are as slow", {72}, "slow"},
     {592, "busy_taken_for_starved", "a node gives way because it has much work", {72}, "slow"},
     {593, "relapse_forgotten", "a node that is slow repeatedly takes its shards back each time", {72}, "slow"},
+    {960, "no_tunnels", "nodes without a link do not use the nodes between them", {71}, "lasting"},
+    {961, "slow_votes_wasted", "an election restarts before slow disks have synced its votes", {71}, "lasting"},
+    {962, "isolated_node_keeps_sessions", "an isolated node never closes its sessions", {71}, "lasting"},
     {360, "leaver_not_flagged", "existing conversations do not notice a suspension or a deletion", {60}, ""},
     {362, "retry_not_replayed", "a retry with an Idempotency-Key fails once its recipient is deleted", {60}, ""},
 };

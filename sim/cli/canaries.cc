@@ -28,7 +28,8 @@ constexpr int told = 128;
 
 // Most bugs show as well in a small plan, which costs far less.
 bool has_small_plan(const Canary& canary, std::uint64_t seed) {
-  return canary.plans.ends_with("scenario") || (seed % 4 != 0 && canary.plans != "regions" && canary.plans != "slow");
+  const bool needs_time = canary.plans == "regions" || canary.plans == "slow" || canary.plans == "lasting";
+  return canary.plans.ends_with("scenario") || (seed % 4 != 0 && !needs_time);
 }
 
 PlanOverrides where_it_shows(const Canary& canary, std::uint64_t seed, PlanOverrides overrides) {
@@ -41,6 +42,11 @@ PlanOverrides where_it_shows(const Canary& canary, std::uint64_t seed, PlanOverr
     overrides.nodes = 3;
     overrides.nodes_most = 5;
   }
+  if (canary.plans == "lasting") {
+    overrides.nodes = 5;
+    overrides.plan_class = PlanClass::Single;
+  }
+  if (canary.plans.empty() && !overrides.nodes) overrides.unconnected = true;
   if (canary.plans == "changing") overrides.changing = true;
   if (canary.plans == "regions") overrides.scenario = Scenario::IsolatedRegions;
   if (canary.plans == "slow") overrides.scenario = Scenario::SlowNodes;

@@ -28,6 +28,7 @@ struct SeedTold {
   std::uint64_t cpu_ns = 0;
   std::uint64_t accepted = 0;
   std::uint64_t delivered = 0;
+  ProgressCounts progress;  // of a cluster
   char hash[33] = "";
   char verdict[32] = "crashed";
   char what[400] = "";
@@ -51,6 +52,7 @@ struct Child {
   told.cpu_ns = stopwatch.elapsed().cpu_ns;
   told.accepted = report.accepted;
   told.delivered = report.delivered;
+  if (plan.is_cluster()) told.progress = report.progress;
   std::snprintf(told.hash, sizeof told.hash, "%s", report.hash.hex().c_str());
   std::snprintf(told.verdict, sizeof told.verdict, "%s", report.verdict.text().c_str());
   const bool violated = !report.verdict.violations.empty();
@@ -105,6 +107,7 @@ int run_seeds(const Options& options) {
   std::uint64_t done = 0, events = 0, accepted = 0, delivered = 0;
   std::uint64_t cpu_ns = 0;
   double simulated = 0;
+  ProgressShare progress;
   std::uint64_t next = options.first_seed;
   bool more = true;
   const auto out_of_time = [&] { return options.wall_seconds > 0 && elapsed() > options.wall_seconds; };
@@ -140,6 +143,7 @@ int run_seeds(const Options& options) {
     cpu_ns += told.cpu_ns;
     accepted += told.accepted;
     delivered += told.delivered;
+    progress.add(told.progress);
     if (options.print_hash) std::printf("%llu %s\n", static_cast<unsigned long long>(seed), told.hash);
     if (told.outcome == Outcome::Ok) continue;
     failed[seed] = told;
@@ -149,6 +153,7 @@ int run_seeds(const Options& options) {
   }
   FILE* out = options.json || options.print_hash ? stderr : stdout;
   std::fputs(cpu_text(cpu_ns, events).c_str(), stderr);  // Scripts read the first and last lines of stdout.
+  std::fputs(progress.text().c_str(), stderr);
   std::fprintf(out, "%llu of %llu seeds run:", static_cast<unsigned long long>(done),
                static_cast<unsigned long long>(options.last_seed - options.first_seed + 1));
   for (const auto& [verdict, count] : verdicts) {
@@ -158,6 +163,14 @@ int run_seeds(const Options& options) {
                "\n%.0f s simulated in %.1f s of wall time: %.0f times; %llu events, %llu accepted, %llu delivered\n",
                simulated, elapsed(), simulated / std::max(1e-6, elapsed()), static_cast<unsigned long long>(events),
                static_cast<unsigned long long>(accepted), static_cast<unsigned long long>(delivered));
+  // With a fixed length or a scenario, a plan has no period of lasting faults.
+  const bool has_lasting_faults = !options.overrides.seconds && options.overrides.scenario == Scenario::Drawn &&
+                                  options.overrides.plan_class != PlanClass::Beyond && !options.devices_judge;
+  if (failed.empty() && has_lasting_faults && progress.is_too_low()) {
+    std::fprintf(out, "the progress rule (I71) applied in fewer than %llu %% of the cluster seeds with faults\n",
+                 static_cast<unsigned long long>(ProgressShare::percent_min));
+    return 1;
+  }
   if (failed.empty()) return done > 0 ? 0 : 3;
   std::fprintf(out, "first failing seed: %llu (%s)\nreplay: %s\n",
                static_cast<unsigned long long>(failed.begin()->first), failed.begin()->second.verdict,

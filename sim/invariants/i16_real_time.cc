@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/bounds.h"
 #include "core/base/digest.h"
 
 namespace chasqui::sim {
@@ -39,6 +40,7 @@ void RealTime::see_node(Time at, const Fact& fact) {
     Seq& answered = answered_[left->key.conversation];
     answered = std::max(answered, left->seq);
   } else if (const auto* asked = fact.get_if<HistoryAsked>()) {
+    if (at < lease_may_last_until_) return;
     Seq answered = answered_[asked->conversation];
     if (asked->conversation.is_group()) {
       if (model_ == nullptr || !model_->has_part(asked->conversation, asked->user)) return;
@@ -55,6 +57,9 @@ void RealTime::see_node(Time at, const Fact& fact) {
                           floor->second.value(), " was accepted before it was asked");
     });
     asked_there.erase(floor);
+  } else if (fact.is<ClockResumed>()) {
+    lease_may_last_until_ = at + static_cast<Time>(Limits().election_timeout_ms) * millisecond * 6 / 10;
+    asked_.clear();
   } else if (const auto* over = fact.get_if<SessionOver>()) {
     asked_.erase({over->node, over->session});
   } else if (const auto* crashed = fact.get_if<NodeCrashed>()) {

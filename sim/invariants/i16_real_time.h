@@ -1,5 +1,6 @@
 // I16. What was accepted before another message was sent stands before it: seq is the witness. A history that is read
-// shows all that was accepted before it was asked for.
+// shows all that was accepted before it was asked for. The exception is the rest of a lease after a pause that the
+// leader's clock has not counted (design_reference.md, Limits of the design).
 #pragma once
 
 #include <map>
@@ -21,6 +22,7 @@ class RealTime : public Invariant {
   void see_node(Time at, const Fact& fact);
 
   const Model* model_;
+  Time lease_may_last_until_ = 0;
   HashIndex<ConversationId, Seq> answered_;  // the highest `accepted` that left its node
   std::map<std::pair<std::uint32_t, SessionId>, std::map<std::uint64_t, Seq>> asked_;  // by node, session and request
   HashIndex<ConversationId, Seq> accepted_;  // the highest that any sender was told

@@ -31,6 +31,8 @@ class CutOff : public Invariant {
       } else if (process.unheard.insert(path->from).second) {
         process.since = at;
       }
+    } else if (const auto* resumed = fact.get_if<ClockResumed>()) {
+      processes_[process_of_[resumed->node]].lease_may_last_until = at + lease_;
     } else if (const auto* asked = fact.get_if<HistoryAsked>()) {
       Process& process = processes_[process_of_[asked->node]];
       const bool is_deaf = !process.unheard.empty() && process.unheard.size() + 1 == processes_.size();
@@ -38,6 +40,7 @@ class CutOff : public Invariant {
         process.asked.emplace(asked->node, asked->session, asked->request_id);
     } else if (const auto* left = fact.get_if<HistoryLeft>()) {
       const Process& process = processes_[process_of_[left->node]];
+      if (at < process.lease_may_last_until) return;
       check(!process.asked.contains({left->node, left->session, left->request_id}), at, [&] {
         return absl::StrCat("node ", left->node, " answers a history, and has heard no other process for ",
                             (at - process.since) / millisecond, " ms");
@@ -49,8 +52,9 @@ class CutOff : public Invariant {
 
  private:
   struct Process {
-    std::set<std::uint32_t> unheard;                                      // processes from which nothing passes
-    Time since = 0;                                                       // the last of them was cut off
+    std::set<std::uint32_t> unheard;  // processes from which nothing passes
+    Time since = 0;                   // the last of them was cut off
+    Time lease_may_last_until = 0;    // after a pause that its clock has not counted
     std::set<std::tuple<std::uint32_t, SessionId, std::uint64_t>> asked;  // too late; by node, session and request
   };
   Time lease_;  // half an election timeout, and a little for clocks that drift

@@ -20,6 +20,8 @@ void CatchUp::see(Time at, const Fact& fact) {
     may_need_copies_ = true;
     may_lose_log_ = may_lose_log_ || given_up->affects_copies;
   }
+  const auto* surveyed = fact.get_if<ConditionsChanged>();
+  if (surveyed != nullptr && surveyed->conditions->has_old_program) may_need_copies_ = true;  // It retains no log.
   if (fact.is<DiskFilled>()) may_need_copies_ = may_lose_log_ = true;
   if (fact.is<BackupRestored>() || fact.is<RunContinued>() || fact.is<NodeRefused>()) may_need_copies_ = true;
   if (const auto* hindered = fact.get_if<NodeHindered>())
@@ -30,7 +32,7 @@ void CatchUp::see(Time at, const Fact& fact) {
     return changed == nullptr || replica.second == changed->shard;
   };
   if (changed != nullptr || fact.is<NodeCrashed>() || fact.is<NodeHindered>() || fact.is<PathChanged>() ||
-      fact.is<ShardSilenced>() || fact.is<ReplicaMade>() || fact.is<ReplicaStopped>()) {
+      fact.is<ShardSilenced>() || fact.is<ReplicaMade>() || fact.is<ReplicaStopped>() || fact.is<ServerFaultBegan>()) {
     std::erase_if(copying_, is_disturbed);
     std::erase_if(copied_, [&](const auto& copy) { return is_disturbed(copy.first); });
   }

@@ -66,7 +66,7 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
   CHASQUI_SIM_DEEDS(X)                                                                                                 \
   X(Crash, "crash", "kill -9 of node `subject`, up again after `length`")                                              \
   X(PowerCut, "power_cut", "of all nodes at once, up again after `length`")                                            \
-  X(Pause, "pause", "node `subject` stands still for `length`, its connections stay")                                  \
+  X(Pause, "pause", "node `subject` stands still for `length`, its connections stay; size 1: its monotonic clock too") \
   X(SlowDisk, "slow_disk", "syncs of node `subject` take `size` times as long for `length`")                           \
   X(StuckDisk, "stuck_disk", "no sync of node `subject` ends for `length`")                                            \
   X(Break, "break", "the connection of device `subject` breaks")                                                       \
@@ -144,7 +144,8 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
   X(AddCell, "add_cell", "an operator adds a cell of `size` shards in the region of node `subject`, as cell `object`") \
   X(SignUp, "sign_up", "a stranger at node `subject` asks once for the username `object`, which others want too")      \
   X(CloseCell, "close_cell", "an operator says once that cell `object` is closed; size 1: that it is open")            \
-  X(Degrade, "degrade", "the machine of node `subject` has slowness `object` (slowness.h) of `size` ms for `length`")
+  X(Degrade, "degrade", "the machine of node `subject` has slowness `object` (slowness.h) of `size` ms for `length`")  \
+  X(SetClocks, "set_clocks", "an operator sets the wall clocks of all nodes right")
 
 enum class ItemKind : std::uint8_t {
 #define CHASQUI_SIM_ITEM(name, word, meaning) name,
@@ -223,6 +224,7 @@ struct Item {
   X(sign_up_s, 0, "people sign up within this time from the start, except for the first two; 0: all immediately")      \
   X(local_ms, 0, "most that a message within one region may take (I67); devices then stay in their region")            \
   X(healed_ms, 0, "the highest p95 of sends once the cluster has healed around a slow node (I72)")                     \
+  X(lasting_from_s, 0, "from then on, no rare branch or aimed fault happens, and links time out as real ones do")      \
   X(few, 0, "most that is kept where a bound of the core (CHASQUI_FEW) allows more; 0: as much as the bound")
 
 struct Knobs {

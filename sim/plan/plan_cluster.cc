@@ -15,8 +15,10 @@
 namespace chasqui::sim {
 namespace {
 
-// Of the seeds that nobody has asked anything of: so many are clusters.
-constexpr std::uint64_t clusters_ppm = 100'000;
+// Shares of the seeds whose topology is not fixed. Each includes the next.
+constexpr std::uint64_t clusters_ppm = 550'000;
+constexpr std::uint64_t changing_ppm = 120'000;
+constexpr std::uint64_t cells_ppm = 50'000;
 // Of the clusters' seeds: an hour, most of which one shard has no quorum.
 constexpr std::uint64_t long_runs_ppm = 10'000;
 
@@ -337,6 +339,21 @@ void end_devices_behind_cuts(Plan& plan) {
 }
 
 }  // namespace
+
+PlanOverrides with_drawn_changes(std::uint64_t seed, PlanOverrides overrides) {
+  if (overrides.nodes || overrides.unconnected || overrides.changing) return overrides;
+  const std::uint64_t bits = Dice(seed, Concern::ClusterPlan, 1).bits();  // the draw that decides on a cluster
+  overrides.changing = chance_ppm(bits, changing_ppm);
+  overrides.cells = chance_ppm(bits, cells_ppm);
+  return overrides;
+}
+
+void draw_stopped_clocks(Plan& plan) {
+  if (!plan.is_cluster() || !Dice(plan.seed, Concern::ClusterPlan, 96).chance(250'000)) return;
+  for (Item& item : plan.items) {
+    if (item.kind == ItemKind::Pause) item.size = 1;
+  }
+}
 
 void draw_cluster_size(Plan& plan, const PlanOverrides& overrides) {
   Dice dice(plan.seed, Concern::ClusterPlan, 1);

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "sim/draw.h"
+#include "sim/plan/lasting_faults.h"
 #include "sim/plan/marks.h"
 #include "sim/plan/phones_draw.h"
 #include "sim/plan/plan_api.h"
@@ -268,7 +269,7 @@ Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
                                  : PlanClass::Hostile;
   plan.plan_class = overrides.plan_class.value_or(plan.plan_class);
   plan.nodes = std::max(1U, overrides.nodes.value_or(nodes));
-  draw_cluster_size(plan, overrides);
+  draw_cluster_size(plan, with_drawn_changes(seed, overrides));
   const bool is_long = draw_long_run(plan, overrides);
   plan.shards = overrides.shards.value_or(draw_shards(plan, is_long ? std::max(4U, shards) : shards));
   plan.seconds = is_long ? long_run_seconds : std::max(1U, overrides.seconds.value_or(length));
@@ -292,7 +293,7 @@ Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   draw_stops(plan);
   draw_more(plan, overrides.points_off);
   draw_disks_and_clocks(plan);
-  draw_cluster_faults(plan, overrides);
+  draw_cluster_faults(plan, with_drawn_changes(seed, overrides));
   draw_audits(plan);
   leave_time(plan);
   draw_rare_requests(plan);
@@ -304,7 +305,9 @@ Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   draw_slow_node(plan);
   draw_archive(plan, !overrides.points_off);
   if (!overrides.points_off) draw_prefetch_faults(plan);
+  draw_stopped_clocks(plan);
   if (!overrides.seconds) draw_last_words(plan);
+  if (!overrides.seconds) draw_lasting_faults(plan);
   std::stable_sort(plan.items.begin(), plan.items.end(), [](const Item& a, const Item& b) { return a.at < b.at; });
   return plan;
 }

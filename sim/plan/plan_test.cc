@@ -37,7 +37,7 @@ TEST(Plan, a_bad_line_is_named) {
 TEST(Plan, calm_has_no_faults_and_single_only_one_family) {
   std::map<PlanClass, int> seen;
   for (std::uint64_t seed = 0; seed < 300; ++seed) {
-    const Plan plan = draw_plan(seed, {.seconds = 60});
+    const Plan plan = draw_plan(seed, {.nodes = seed % 2 == 0 ? 1U : 3U, .seconds = 60});
     ++seen[plan.plan_class];
     ASSERT_GE(plan.owners.size(), 2U);
     if (plan.plan_class == PlanClass::Single) {
@@ -72,6 +72,19 @@ TEST(Plan, every_kind_of_item_is_drawn_sooner_or_later) {
 #define CHASQUI_SIM_ITEM(name, word, meaning) EXPECT_GT(seen[ItemKind::name], 0) << word;
   CHASQUI_SIM_ITEMS(CHASQUI_SIM_ITEM)
 #undef CHASQUI_SIM_ITEM
+}
+
+TEST(Plan, most_seeds_are_clusters_and_some_have_slow_nodes_changes_or_cells) {
+  int clusters = 0;
+  std::map<ItemKind, int> with;
+  for (std::uint64_t seed = 0; seed < 400; ++seed) {
+    const Plan plan = draw_plan(seed, {});
+    clusters += plan.is_cluster() ? 1 : 0;
+    for (const ItemKind kind : {ItemKind::Degrade, ItemKind::Join, ItemKind::AddCell})
+      with[kind] += std::ranges::count(plan.items, kind, &Item::kind) > 0 ? 1 : 0;
+  }
+  EXPECT_GE(clusters, 200);
+  for (const auto& [kind, plans] : with) EXPECT_GE(plans, 10) << word(kind);
 }
 
 TEST(Plan, a_cluster_of_two_loses_no_replica) {

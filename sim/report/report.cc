@@ -118,7 +118,8 @@ std::string report_json(const Plan& plan, const Report& report, const Elapsed& e
     absl::StrAppend(&out, first ? "" : ",", quoted(answer), ":", times);
     first = false;
   }
-  absl::StrAppend(&out, "},\"cpu_ns\":", elapsed.cpu_ns, ",\"replay\":", quoted(replay), "}\n");
+  absl::StrAppend(&out, "},\"cpu_ns\":", elapsed.cpu_ns, ",\"requests_in_fault\":", report.progress.in_fault,
+                  ",\"judged_in_fault\":", report.progress.judged_in_fault, ",\"replay\":", quoted(replay), "}\n");
   return out;
 }
 

@@ -97,7 +97,7 @@ class IoWriter {
   }
   void operator()(const PeerUnreachable& in) {
     put(in.node.value());
-    put(in.is_dead ? 1 : 0);
+    put((in.is_dead ? 1 : 0) + (in.is_refused ? 2 : 0));
   }
   void operator()(const LogAppended& in) { put(in.id.value()); }
   void operator()(const ReadDone& in) {

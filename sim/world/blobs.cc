@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/keys.h"
+#include "proto/peer.pb.h"
 #include "proto/state.pb.h"
 #include "sim/world/parts.h"
 
@@ -13,6 +14,15 @@ namespace chasqui::sim {
 namespace {
 
 constexpr Time asked_again = 2 * second;  // nodes that could not give it
+
+// The driver's frames take the way that the node chooses for them.
+bool has_tunnel(const VirtualNode& from, const VirtualNode& to) {
+  peer::PeerFrame frame;
+  frame.mutable_blob_pull();
+  PeerSend send{NodeId(to.index + 1), frame.SerializeAsString()};
+  from.node->route(send);
+  return send.to != NodeId(to.index + 1);
+}
 
 }  // namespace
 
@@ -69,7 +79,8 @@ void Blobs::arrives(VirtualNode& node, std::uint64_t token) {
     const std::uint32_t here = plan_.process_of(node.index);
     const std::uint32_t there = plan_.process_of(other.index);
     const bool is_cut = here != there && (world_.peers.is_cut(here, there) || world_.peers.is_cut(there, here));
-    return other.up() && !is_cut && other.frozen_until <= now() && read(other, wanted.hash);
+    return other.up() && (!is_cut || (has_tunnel(node, other) && has_tunnel(other, node))) &&
+           other.frozen_until <= now() && read(other, wanted.hash);
   };
   const std::string hash = wanted.hash;
   if (!node.blobs.contains(hash)) {

@@ -168,6 +168,8 @@ void ClusterTap::note_out(VirtualNode& node, const Note& note) {
     see(ContractBroken{node.index, absl::StrCat("its replica of shard ", note.shard.value(),
                                                 " has stopped, though no disk broke what it promised")});
   }
+  if (note.kind == NoteKind::SessionBehind || note.kind == NoteKind::SessionCaughtUp)
+    return see(SessionLags{node.index, note.session, note.kind == NoteKind::SessionBehind});
   if (!plan_.is_cluster()) return;
   const bool ends = note.kind == NoteKind::SnapshotTaken || note.kind == NoteKind::SnapshotGivenUp;
   if (ends || note.kind == NoteKind::SnapshotWanted) {

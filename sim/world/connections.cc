@@ -85,7 +85,7 @@ void Connections::connect_arrives(Connection& connection) {
   Device& device = world_.devices.at(connection.device);
   // Who had been let in to the port when the stop began gets a session.
   const bool is_late = node.is_stopping && connection.began_at >= node.stopping_since;
-  const bool is_cut_off = plan_.knobs.unserved_s != 0 && node.up() && !node.node->reaches_majority();
+  const bool is_cut_off = node.up() && node.node->readiness().lacks_majority;
   if (connection.cut || !device.network || !node.up() || is_late || is_cut_off) {
     connection.refused = true;
   } else {

@@ -102,6 +102,7 @@ Report Course::report() {
   report.sent = sent_;
   report.accepted = judge_.accepted();
   report.delivered = delivered_;
+  report.progress = judge_.progress();
   report.answers = coverage_.answers();
   for (const auto& invariant : judge_.invariants()) {
     report.checks.push_back({invariant->number(), invariant->name(), invariant->checks()});

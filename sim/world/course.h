@@ -44,6 +44,11 @@ class Course {
   // From then on nobody does harm any more.
   void heal() { healed_at_ = now_; }
   [[nodiscard]] bool healed() const { return healed_at_ >= 0; }
+  // Whether the faults have stopped changing (knob lasting_from_s).
+  [[nodiscard]] bool is_steady() const {
+    return healed() ||
+           (plan_.knobs.lasting_from_s != 0 && now_ >= static_cast<Time>(plan_.knobs.lasting_from_s) * second);
+  }
   [[nodiscard]] Time last_turn() const { return last_turn_; }  // that a busy node has told anybody to wait for
   [[nodiscard]] Time healed_at() const { return healed_at_; }
 

@@ -294,7 +294,7 @@ void Devices::leave_if_unserved(Device& device) {
   for (std::uint32_t i = 1; i < plan_.nodes; ++i) {
     const std::uint32_t other = (device.node + i) % plan_.nodes;
     const VirtualNode& node = *world_.nodes[other];
-    if (!node.up() || node.is_stopping || !node.node->reaches_majority()) continue;
+    if (!node.up() || node.is_stopping || !node.node->readiness().accepts_sessions()) continue;
     device.node = (other + plan_.nodes - 1) % plan_.nodes;  // whoever connects takes the next one
     Connection* connection = world_.connections.find(std::exchange(device.connection, 0));
     if (connection != nullptr) world_.connections.close_by_device(*connection);

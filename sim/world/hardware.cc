@@ -70,6 +70,10 @@ void Hardware::jump_clock(const VirtualNode& node, const Item& item) const {
   }
 }
 
+void Hardware::set_clocks() const {
+  for (const auto& node : world_.nodes) node->set_clock_right(now());
+}
+
 void Hardware::damage(VirtualNode& node, const Item& item) {
   if (!node.up()) return;
   world_.processes.crash(node, item.length, false);

@@ -21,6 +21,7 @@ class Hardware : public Part {
   void degrade(const VirtualNode& node, const Item& item) const;  // its whole machine
   void freeze_clock(VirtualNode& node, const Item& item) const;
   void jump_clock(const VirtualNode& node, const Item& item) const;  // of its whole machine
+  void set_clocks() const;
   void damage(VirtualNode& node, const Item& item);
   void wipe(VirtualNode& node, const Item& item);
   void rot(VirtualNode& node, const Item& item);

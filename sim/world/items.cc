@@ -16,18 +16,13 @@ bool is_of_node(ItemKind kind) {
          kind == ItemKind::Degrade || kind == ItemKind::StuckPrefetch || is_cut(kind);
 }
 
-// How long the item may make requests fail, or nullopt if it must not.
-std::optional<Time> outage_of(const Item& item, const Plan& plan) {
+bool may_fail_requests(ItemKind kind) {
   using enum ItemKind;
-  constexpr ItemKind timed[] = {Crash,     PowerCut, Pause,       Stop,      SlowDisk,    StuckDisk, StuckPrefetch,
-                                FullDisk,  SlowCpu,  FrozenClock, Cut,       Isolate,     Split,     LinkBreak,
-                                LinkStall, NoQuorum, LeaderParts, LostFiles, RottenFiles, Degrade};
-  // These end with a repair or with an operator's action, and a clock that has jumped stays wrong.
-  constexpr ItemKind lasting[] = {SyncError, Damage, LostSyncs, Wipe, Rot,     Corrupt,
-                                  StaleDisk, Vanish, Remove,    Join, AddCell, WallJump};
-  if (std::ranges::count(timed, item.kind) > 0) return item.length;
-  if (std::ranges::count(lasting, item.kind) > 0) return Time{plan.seconds} * second + settle_bound_of(plan);
-  return std::nullopt;
+  constexpr ItemKind kinds[] = {Crash,         PowerCut,  Pause,     Stop,        SlowDisk,    StuckDisk,
+                                StuckPrefetch, FullDisk,  SlowCpu,   FrozenClock, Cut,         Isolate,
+                                Split,         LinkBreak, LinkStall, NoQuorum,    LeaderParts, LostFiles,
+                                RottenFiles,   Degrade,   WallJump,  SetClocks};
+  return std::ranges::count(kinds, kind) > 0;
 }
 
 bool hits_node_at_mark(ItemKind kind) {
@@ -115,7 +110,7 @@ void Items::start(const Item& item) {
     // What befalls nodes.
     case ItemKind::Crash: return world_.processes.crash(node, item.length, false);
     case ItemKind::PowerCut: return world_.processes.cut_power(item.length);
-    case ItemKind::Pause: return world_.processes.pause(node, item.length);
+    case ItemKind::Pause: return world_.processes.pause(node, item);
     case ItemKind::Stop: return world_.processes.stop(node, item);
     case ItemKind::Upgrade: return world_.processes.change_program(node, item);
     case ItemKind::SlowDisk: return world_.hardware.slow_disk(node, item);
@@ -127,6 +122,7 @@ void Items::start(const Item& item) {
     case ItemKind::SlowCpu: return world_.hardware.slow_cpu(node, item);
     case ItemKind::FrozenClock: return world_.hardware.freeze_clock(node, item);
     case ItemKind::WallJump: return world_.hardware.jump_clock(node, item);
+    case ItemKind::SetClocks: return world_.hardware.set_clocks();
     case ItemKind::Damage: return world_.hardware.damage(node, item);
     case ItemKind::LostSyncs: return world_.hardware.begin_to_lie(node, item);
     case ItemKind::Wipe: return world_.hardware.wipe(node, item);
@@ -186,7 +182,7 @@ void Items::tell(const Item& item, const VirtualNode& node) const {
   if (tracing()) {
     trace(absl::StrCat("fault: ", word(item.kind), " ", item.subject, " for ", item.length / millisecond, " ms"));
   }
-  if (const auto outage = outage_of(item, plan_)) see(ServerFaultBegan{node.index, *outage});
+  if (may_fail_requests(item.kind)) see(ServerFaultBegan{node.index, 0});
   if (item.kind == ItemKind::FrozenClock) see(ClockFrozen{node.index, item.length});
   const bool clock_lags = item.kind == ItemKind::FrozenClock && item.length > 4 * second;
   if (is_of_node(item.kind) || clock_lags) see(OperatorStep{node.index, word(item.kind)});

@@ -17,6 +17,9 @@ class LateScans : public Part {
   using Part::Part;
 
   void stick_prefetches(const VirtualNode& node, const Item& item);
+  [[nodiscard]] bool has_stuck_prefetches(const VirtualNode& node) const {
+    return stuck_until_.contains(node.index) && stuck_until_.at(node.index) > now();
+  }
   // Returns true if the completion of the read `token` was rescheduled. A scan is postponed at most once.
   [[nodiscard]] bool postpone(const VirtualNode& node, std::uint64_t token);
 

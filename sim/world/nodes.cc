@@ -207,6 +207,10 @@ void Nodes::put_back(VirtualNode& node) {
 void Nodes::step(VirtualNode& node, Input input) {
   ++steps_;
   std::vector<Fact> facts;
+  if (const auto stopped_at = std::exchange(node.mono_stopped_at, std::nullopt)) {
+    node.mono_offset -= (node.now(now()).mono - *stopped_at).ns;
+    facts.push_back(ClockResumed{node.index});
+  }
   if (const auto* frame = std::get_if<SessionFrame>(&input)) {
     taps_[node.index].frame_in(*frame, facts);
     if (const Auditor* auditor = world_.auditors.of_session(node, frame->session))
@@ -266,7 +270,8 @@ void Nodes::save_clock(VirtualNode& node) const {
 // Once a second at most: it looks at everything that the node holds.
 void Nodes::measure(VirtualNode& node) {
   node.measured_at = now();
-  see(NodeMeasured{node.index, node.node->sizes(), node.node->memory_bytes()});
+  see(NodeMeasured{node.index, node.node->sizes(), node.node->memory_bytes(), node.node->readiness(),
+                   node.node->shards_led()});
 }
 
 void Nodes::set_wake(VirtualNode& node) {
@@ -328,7 +333,7 @@ void Nodes::flush_soon(VirtualNode& node) {
 }
 
 void Nodes::flush_due(VirtualNode& node) {
-  if (plan_.knobs.local_ms != 0) see(ReadinessProbed{node.index, node.node->ready() && node.node->reaches_majority()});
+  if (plan_.knobs.local_ms != 0) see(ReadinessProbed{node.index, node.node->readiness().is_ready()});
   save_clock(node);
   node.flush_version = node.store.version();
   node.flush_applied = node.applied();

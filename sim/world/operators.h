@@ -23,6 +23,7 @@ class Operators : public Part {
 
   [[nodiscard]] const state::ClusterMap& map() const { return map_; }
   [[nodiscard]] const wire::Cells& cells() const { return placement_.cells(); }  // of the newest map
+  [[nodiscard]] bool is_member(std::uint32_t node) const { return placement_.is_member(NodeId(node + 1)); }
   [[nodiscard]] std::size_t members() const { return placement_.members().size(); }
   [[nodiscard]] std::size_t fatal_pairs() const { return meta::count_fatal_pairs(placement_); }
   // What is still under way, or left undone; empty: nothing.

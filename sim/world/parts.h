@@ -45,6 +45,7 @@
 #include "sim/world/stale_disks.h"
 #include "sim/world/stores.h"
 #include "sim/world/streams.h"
+#include "sim/world/survey.h"
 #include "sim/world/talk.h"
 #include "sim/world/traffic.h"
 #include "sim/world/transfers.h"
@@ -102,6 +103,7 @@ struct Parts {
   // What the plan says, and who looks at what comes of it.
   Items items{course, *this};
   Auditors auditors{course, *this};
+  Survey survey{course, *this};
   Traffic traffic{course, *this};
   Settling settling{course, *this};
   Findings findings{course, *this};

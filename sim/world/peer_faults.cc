@@ -97,6 +97,17 @@ void Peers::stall_link(const Item& item) {
   see(PathSlowed{link->ends[mine], link->ends[1 - mine], item.length + side.stall});
 }
 
+bool Peers::has_undetected_failure() {
+  const auto is_undetected = [this](const PeerLink& link) {
+    const auto is_frozen = [&](std::size_t side) { return world_.processes.is_frozen(link.ends[side]); };
+    const auto relies_on_it = [&](std::size_t side) { return link.sides[side].open && !is_frozen(side); };
+    if (link.inner() || (!relies_on_it(0) && !relies_on_it(1))) return false;
+    return !link.alive || is_frozen(0) || is_frozen(1) || net_.is_cut(link.ends[0], link.ends[1]) ||
+           net_.is_cut(link.ends[1], link.ends[0]);
+  };
+  return std::ranges::any_of(net_.links(), is_undetected);
+}
+
 void Peers::heal() {
   if (!plan_.is_cluster()) return;
   for (std::uint32_t a = 0; a < net_.processes(); ++a) {

@@ -63,8 +63,8 @@ Time Peers::frame_delay(PeerLink& link, std::size_t side) {
     delay += world_.nodes.of_process(link.ends[end]).front()->slowness.frame_delay(now(), end == side, mix(bits, rare));
   // A stream recovers from most losses without a timeout; from the others after 200 ms, doubled for each.
   rare = mix(rare, golden);
-  for (Time stall = 200 * millisecond; !healed() && stall < 10 * second && chance_ppm(rare, plan_.knobs.loss_ppm / 20);
-       stall *= 2) {
+  for (Time stall = 200 * millisecond;
+       !course_.is_steady() && stall < 10 * second && chance_ppm(rare, plan_.knobs.loss_ppm / 20); stall *= 2) {
     delay += stall;
     rare = mix(rare, golden);
   }
@@ -144,7 +144,7 @@ void Peers::dialed(PeerLink& link, std::uint64_t dial) {
   for (std::size_t side = 0; side < 2; ++side) {
     if (is_on_demand_) {
       dial_failed(link, side);
-    } else if (healed() && link.sides[side].wants && link.sides[side].told == Told::Nothing) {
+    } else if (course_.is_steady() && link.sides[side].wants && link.sides[side].told == Told::Nothing) {
       // As in net/peer, a process also learns about a peer that it has never reached. Faults can delay that.
       tell(link, side, Told::Unreachable);
     }
@@ -199,7 +199,7 @@ void Peers::break_off(PeerLink& link, bool told_first, bool told_second) {
     // net/peer/peer_link.h gives up an end that does not answer after 2 s; loaded nodes are slower.
     Time late =
         static_cast<Time>(dice.log_roll(static_cast<std::uint64_t>(second), static_cast<std::uint64_t>(8 * second)));
-    if (healed()) late = std::min(late, 2 * second);
+    if (course_.is_steady()) late = std::min(late, 2 * second);
     const bool told = i == 0 ? told_first : told_second;
     push(now() + (told ? soon : late), EventKind::PeerLearns, static_cast<std::uint32_t>(direction_of(number, i)),
          link.epoch);
@@ -267,12 +267,13 @@ void Peers::times_out(PeerLink& link, std::uint64_t epoch) {
   break_off(link, first, second_side);
 }
 
-// A connection over which nothing passes is given up after 5 to 15 s.
+// A connection over which nothing passes is given up after 5 to 15 s, or after 2 s as in net/peer.
 void Peers::watch(PeerLink& link) {
   close_if_idle(link);
   if (!link.alive || link.inner()) return;
   const std::uint64_t bits = noise(Concern::Learn, std::uint64_t{link.number} | std::uint64_t{1} << 61, link.epoch);
-  const Time patience = static_cast<Time>(between(bits, 5'000, 15'000)) * millisecond;
+  const Time patience =
+      course_.is_steady() ? 2 * second : static_cast<Time>(between(bits, 5'000, 15'000)) * millisecond;
   push(now() + patience, EventKind::PeerTimesOut, link.number, link.epoch);
 }
 
@@ -295,9 +296,11 @@ void Peers::send(VirtualNode& node, Time at, PeerSend& send) {
   if (!sender.open && !is_on_demand_ && plan_.knobs.peer_keeps == 0) return;  // nobody carries it
   // Small queues are a fault too: one below a single answer would never let that answer through. Nor, where something
   // is always on its way, one below a piece of a stream, so each frame has room beside as much again.
-  const std::uint64_t queue_kb = healed() ? healthy_queue_kb : plan_.knobs.peer_queue_kb;
+  const std::uint64_t queue_kb = course_.is_steady() ? healthy_queue_kb : plan_.knobs.peer_queue_kb;
   const std::uint64_t bytes_max = std::max<std::uint64_t>(queue_kb * 1024, 2 * send.bytes.size());
+  const std::size_t queued = sender.out.size();
   (void)sender.out.push({node.index, other, std::move(send.bytes), course_.event()}, bytes_max);
+  if (sender.open && sender.out.size() <= queued) see(ServerFaultBegan{node.index, 0});  // A frame was dropped.
   if (sender.open) put_on_wire(link, side, at);
 }
 

@@ -43,6 +43,7 @@ class Peers : public Part {
   [[nodiscard]] PeerLink& link(std::uint32_t number) { return net_.links()[number]; }
   [[nodiscard]] std::uint32_t processes() const { return net_.processes(); }
   [[nodiscard]] bool is_cut(std::uint32_t from, std::uint32_t to) const { return net_.is_cut(from, to); }
+  [[nodiscard]] bool has_undetected_failure();  // of a link, at an end that runs
   [[nodiscard]] std::uint64_t breaks() const { return breaks_; }
 
  private:

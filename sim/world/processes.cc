@@ -45,12 +45,13 @@ void Processes::cut_power(Time down) {
 }
 
 // A frozen machine's nodes stand still together.
-void Processes::pause(VirtualNode& node, Time length) {
+void Processes::pause(VirtualNode& node, const Item& item) {
   const std::uint32_t process = plan_.process_of(node.index);
   for (const auto& each : world_.nodes.of_process(process)) {
     if (!each->up()) continue;
-    each->frozen_until = std::max(each->frozen_until, now() + length);
-    see(NodeHindered{each->index, length});
+    each->frozen_until = std::max(each->frozen_until, now() + item.length);
+    if (item.size == 1 && !each->mono_stopped_at) each->mono_stopped_at = each->now(now()).mono;
+    see(NodeHindered{each->index, item.length});
   }
   world_.peers.process_pauses(process);
 }

@@ -18,7 +18,7 @@ class Processes : public Part {
   // Of a node's process. `silently`: the machine is gone with it, and says nothing to its peers.
   void crash(VirtualNode& node, Time down, bool silently);
   void cut_power(Time down);  // of all at once
-  void pause(VirtualNode& node, Time length);
+  void pause(VirtualNode& node, const Item& item);
   void change_program(VirtualNode& node, const Item& item);
 
   // A planned stop, as an operator's: the server sends its people away and gives to others what it leads; then its

@@ -29,7 +29,7 @@ void RareBranches::mark(std::string_view name) {
   if (it == marks_.end()) it = marks_.emplace(std::string(name), 0).first;
   ++it->second;
   const auto aimed = aimed_.find(name);
-  if (aimed == aimed_.end() || healed()) return;
+  if (aimed == aimed_.end() || course_.is_steady()) return;
   for (const std::size_t i : aimed->second) {
     if (static_cast<std::uint64_t>(plan_.items[i].at) == it->second) push(now(), EventKind::ItemStarts, stepping_, i);
   }
@@ -38,7 +38,7 @@ void RareBranches::mark(std::string_view name) {
 // A site is active in a quarter of the runs, and then fires once in 2 to 1,000 times; what brings itself about again,
 // by several frames each time, once in 16 at most.
 bool RareBranches::maybe(std::string_view name) {
-  if (plan_.knobs.maybe_ppm == 0 || healed()) return false;
+  if (plan_.knobs.maybe_ppm == 0 || course_.is_steady()) return false;
   const std::uint64_t site = points::id_of(name);
   // These are reached so seldom that one in 16 would be none.
   if ((name == "stream_lost" || name == "account_created_after_check") && !maybes_.contains(name)) {
@@ -51,7 +51,8 @@ bool RareBranches::maybe(std::string_view name) {
   const std::uint64_t least = name == "tells_lost" || name == "stream_lost" ? 16 : 2;
   const std::uint64_t one_in = std::max(least, log_uniform(noise(Concern::Maybe, site, 1), 2, 1'000));
   const bool happens = below(noise(Concern::Maybe, site, 1 + ++it->second), one_in) == 0;
-  if (happens && (name == "shard_full" || name == "reads_full")) see(ServerFaultBegan{stepping_, 0});
+  if (happens && (name == "shard_full" || name == "reads_full" || name == "notify_refused"))
+    see(ServerFaultBegan{stepping_, 0});
   if (happens && name == "tells_lost") see(TellsLost{stepping_});
   return happens;
 }

@@ -21,6 +21,7 @@ class Repairs : public Part {
   void falsify(const VirtualNode& node, const Read& read, ReadDone& done) const;
   // Whether damage may be reported at this node.
   [[nodiscard]] bool is_suspect(const VirtualNode& node) const;
+  [[nodiscard]] bool has_corrupt_disk(const VirtualNode& node) const { return corrupt_ == node.index; }
 
   void note(VirtualNode& node, const Note& note);
   void tick();

@@ -122,6 +122,7 @@ void Transfers::upload_ends(std::uint64_t token) {
   upload.is_whole = true;
   asked_[{node.index, call.value()}] = token;
   push(now() + unanswered_after, EventKind::UploadEnds, device.index, token);
+  see(UploadBegan{node.index, call, device.credentials.user, keep.conversation});
   world_.nodes.feed(node, FileCall{call, proof_of(device), std::move(keep)});
 }
 
@@ -226,6 +227,7 @@ void Transfers::answered(const VirtualNode& node, const FileAnswer& answer) {
   if (sending == asked_.end()) return;
   const std::uint64_t token = sending->second;
   asked_.erase(sending);
+  see(UploadEnded{node.index, answer.call, given.code, answer.message});
   const auto upload = uploads_.find(token);
   if (upload != uploads_.end() && upload->second.is_direct && answer.code == client::FAILED_PRECONDITION)
     return upload_answered(token, absl::UnavailableError("the client tries another way"));

@@ -201,6 +201,12 @@ Willingness HealthMonitor::willingness(NodeId node, ShardId shard) const {
   return shard.value() * 37 % 100 < health.withheld_percent() ? Willingness::Recovering : Willingness::Willing;
 }
 
+Duration HealthMonitor::sync_time(NodeId node) const {
+  if (node == config_.node) return DelayWindow::from_us(own_.sync_us());
+  const auto peer = peers_.find(node);
+  return DelayWindow::from_us(peer == peers_.end() ? 0 : peer->second.health.sync_us());
+}
+
 // This takes longer than the degradation of a node whose links are all slow, which is reported instead.
 bool HealthMonitor::is_slow_link(const Peer& peer, Duration usual) const {
   std::int64_t limit_ns = Degradation::slow_factor * usual.ns + noticeable_round_trip.ns;

@@ -38,6 +38,10 @@ constexpr std::size_t knocks_without_majority = 64;  // each second; else one
 // design_reference.md, Leaders: what a leader's disk keeps waiting, all who send to its shards wait for.
 constexpr Duration disk_slow_after = seconds(2);
 constexpr Duration disk_slow_rest = seconds(10);  // and it leads again when it has been quick for so long
+// With slower syncs, a handover leaves the shard without a leader for over a second.
+constexpr Duration quick_sync = milliseconds(150);
+constexpr std::int64_t much_slower = 4;
+constexpr Duration successor_wait_max = seconds(3);
 // A leader whose shard has another home leads it for so long before it hands it over: not while nodes come and go.
 constexpr Duration balance_after = seconds(2);
 // Who loses again and again what it was given is given it more and more seldom.
@@ -71,8 +75,7 @@ std::size_t Leadership::reached() const {
 }
 
 // A majority of the replicas, in half of them at least. Who holds none asks its neighbours.
-bool Leadership::reaches_own_shards() const {
-  const auto is_reached = [this](NodeId node) { return node == config_.node || is_reachable(node); };
+bool Leadership::reaches_own_shards(const std::function<bool(NodeId)>& is_reached) const {
   if (shards_.held().empty()) return std::ranges::any_of(neighbours_.near(), is_reached);
   const auto has_majority = [&](const Shard* shard) {
     const std::vector<NodeId> replicas = placement_.replicas_of(shard->id);
@@ -81,12 +84,17 @@ bool Leadership::reaches_own_shards() const {
   return 2 * std::ranges::count_if(shards_.held(), has_majority) >= std::ssize(shards_.held());
 }
 
-bool Leadership::reaches_majority() const {
+bool Leadership::reaches_majority(const HasTunnel& has_tunnel) const {
   if (placement_.is_mapped() && !placement_.is_member(config_.node)) return false;
-  if (neighbours_.are_few()) return neighbours_.misses_no_majority() && reaches_own_shards();
-  if (reached() >= config_.members.size()) return true;
-  return placement_.is_majority([this](NodeId node) { return node == config_.node || is_reachable(node); },
-                                placement_.serving_region_of(config_.node));
+  if (!neighbours_.are_few() && reached() >= config_.members.size()) return true;
+  const auto is_reached = [&](NodeId node) {
+    return node == config_.node || is_reachable(node) || (has_tunnel && has_tunnel(node));
+  };
+  const std::uint32_t region = placement_.serving_region_of(config_.node);
+  if (!neighbours_.are_few()) return placement_.is_majority(is_reached, region);
+  const auto may_be_reached = [&](NodeId node) { return !neighbours_.is_missed(node) || has_tunnel(node); };
+  return (has_tunnel ? placement_.is_majority(may_be_reached, region) : neighbours_.misses_no_majority()) &&
+         reaches_own_shards(is_reached);
 }
 
 void Leadership::unreachable(Now now, NodeId node) {
@@ -228,9 +236,25 @@ void Leadership::leads(Now now, Shard& shard) {
   shard.leading->transfer_due = now.mono + shard.balance_wait;
 }
 
+// An election takes three syncs in a row at the successor and one voter. Where those are slow, a leader that works
+// keeps its shard, unless its own disk is much slower still.
+bool Leadership::is_worth_an_election(const Shard& shard, NodeId successor) const {
+  if (cannot_lead()) return true;
+  Duration voter = health_.sync_time(config_.node);
+  for (const ReplicaId replica : shard.replica.voters()) {
+    const NodeId node = node_of(replica);
+    if (node != successor && is_reachable(node)) voter = std::min(voter, health_.sync_time(node));
+  }
+  if (std::max(voter, health_.sync_time(successor)) <= quick_sync) return true;
+  const Duration waiting = now_ - proposals_.oldest_append().value_or(now_);  // which may be two syncs
+  const std::int64_t own_ns = std::max(health_.sync_time(config_.node).ns, waiting.ns / 2);
+  return own_ns > much_slower * health_.sync_time(successor).ns;
+}
+
 bool Leadership::can_take_over(Now now, const Shard& shard, NodeId node) const {
   return has_reached(now, node, reachable_before_transfer) && !unfit_.contains(node) &&
-         shard.replica.is_voter(stores_.replica_of(shard.id, node)) && reaches_more(node) >= 0;
+         shard.replica.is_voter(stores_.replica_of(shard.id, node)) && reaches_more(node) >= 0 &&
+         is_worth_an_election(shard, node);
 }
 
 // Returns the most willing replica, if it is more willing than this one. Equally willing ones take turns.
@@ -279,6 +303,7 @@ NodeId Leadership::heir(const Shard& shard, const std::vector<NodeId>& among) co
   std::pair<Willingness, bool> best_rank;
   for (const NodeId node : among) {
     if (node == config_.node || !reachable_.contains(node) || unfit_.contains(node)) continue;
+    if (is_unfit() && !is_worth_an_election(shard, node)) continue;
     const ReplicaId replica = stores_.replica_of(shard.id, node);
     const bool has_log = shard.replica.can_transfer(replica);
     if (!has_log && !(shard.replica.is_voter(replica) && shard.replica.answers(replica))) continue;
@@ -323,6 +348,7 @@ void Leadership::pass_on_elections(Now now, Outputs& out) {
     if (own.leads() || own.leader() != own.self()) continue;
     for (const ReplicaId voter : own.voters()) {
       if (!reachable_.contains(node_of(voter)) || unfit_.contains(node_of(voter))) continue;
+      if (!is_worth_an_election(*shard, node_of(voter))) continue;
       replica::Outputs outputs;
       const bool is_passed_on = own.transfer(now, voter, outputs).ok();
       proposals_.take(*shard, outputs, out);
@@ -355,7 +381,11 @@ void Leadership::hand_over(Now now, Shard& shard, Outputs& out) {
   if (!is_ready && !is_last_chance) return;
   CHASQUI_MARK("leadership_handed_over");
   replica::Outputs outputs;
-  if (shard.replica.transfer(now, to, outputs).ok() && !is_unfit() && !health_.is_slow()) shard.given_at = now.mono;
+  if (shard.replica.transfer(now, to, outputs).ok()) {
+    if (!is_unfit() && !health_.is_slow()) shard.given_at = now.mono;
+    if (const Duration sync = health_.sync_time(leading.handing_to); sync > quick_sync)
+      leading.successor_due = now.mono + std::min(Duration{2 * sync.ns + handing_most.ns}, successor_wait_max);
+  }
   proposals_.take(shard, outputs, out);
   leading.handing_to = NodeId();
 }

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 
@@ -64,7 +65,9 @@ class Leadership {
   [[nodiscard]] bool is_unfit(NodeId node) const;  // this one, or as that one has said
   [[nodiscard]] bool has_reached(Now now, NodeId node, Duration at_least) const;
   [[nodiscard]] std::size_t reached() const;  // nodes, itself too; with few links all that it does not miss
-  [[nodiscard]] bool reaches_majority() const;
+  // `has_tunnel` names the nodes that count as reached without a link.
+  using HasTunnel = std::function<bool(NodeId)>;
+  [[nodiscard]] bool reaches_majority(const HasTunnel& has_tunnel = nullptr) const;
 
   // This one.
   void drains();
@@ -76,7 +79,9 @@ class Leadership {
 
   // A shard that it leads.
   void leads(Now now, Shard& shard);  // from now on
-  [[nodiscard]] bool may_propose(const Shard& shard) const { return is_clock_usable() && !shard.leading->handing_to; }
+  [[nodiscard]] bool may_propose(const Shard& shard) const {
+    return is_clock_usable() && !shard.leading->handing_to && now_ >= shard.leading->successor_due;
+  }
   void hand_over(Now now, Shard& shard, Outputs& out);  // if it is to be
   void balance(Now now, Outputs& out);                  // all of them
   [[nodiscard]] bool handed_over() const;               // none is led that could be given away
@@ -89,13 +94,14 @@ class Leadership {
   };
   [[nodiscard]] bool is_alone() const;
   [[nodiscard]] bool is_clock_usable() const { return clock_agrees_ && !clock_.is_ahead_of_peers(); }
-  [[nodiscard]] bool is_unfit() const {
-    return draining_ || is_store_damaged_ || !is_clock_usable() || now_ < disk_slow_until_ ||
-           pressure_.disk == Pressure::Disk::NoWrites;
+  [[nodiscard]] bool cannot_lead() const {
+    return draining_ || is_store_damaged_ || !is_clock_usable() || pressure_.disk == Pressure::Disk::NoWrites;
   }
+  [[nodiscard]] bool is_unfit() const { return cannot_lead() || now_ < disk_slow_until_; }
+  [[nodiscard]] bool is_worth_an_election(const Shard& shard, NodeId successor) const;
   void judge_clock();
   void forget_what_is_stale(Now now);
-  [[nodiscard]] bool reaches_own_shards() const;
+  [[nodiscard]] bool reaches_own_shards(const std::function<bool(NodeId)>& is_reached) const;
   [[nodiscard]] std::size_t missed_by(NodeId node) const;  // how many
   // How many nodes more than this one that one reaches, as far as is known.
   [[nodiscard]] std::int64_t reaches_more(NodeId node) const;

@@ -120,6 +120,13 @@ void Receipts::marks_moved(Now now, Shard& shard, const shard::MarksMoved& moved
   tell(now, shard.id, other, receipt_of(moved.conversation, moved.user, {moved.delivered, moved.read_told}), out);
 }
 
+// If a departure has made the group small enough for receipts by name, its members have so far received only counts.
+void Receipts::event_stored(Now now, Shard& shard, const ConversationId& conversation, std::size_t audience) {
+  const state::Group* group = audience > bounds::receipt_names_max ? shard.machine.group(conversation) : nullptr;
+  if (group == nullptr || shard::is_counted(*group)) return;
+  for (const state::Member& member : group->members()) losses_.lost(now, UserId(member.user()), shard.id);
+}
+
 void Receipts::tell(Now now, ShardId source, UserId to, const client::Receipt& receipt, Outputs& out) {
   const router::Route route = losses_.route(now, to, source);
   if (route.here) {

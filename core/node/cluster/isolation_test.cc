@@ -1,4 +1,4 @@
-#include "runtime/reactor/isolation.h"
+#include "core/node/cluster/isolation.h"
 
 #include <gtest/gtest.h>
 

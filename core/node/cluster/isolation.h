@@ -22,6 +22,7 @@ class Isolation {
     due_ = now + grace;
     return true;
   }
+  [[nodiscard]] MonoTime next_deadline() const { return due_; }
 
  private:
   MonoTime due_ = MonoTime::never();
