@@ -154,7 +154,7 @@ def main() -> int:
         return 0
 
     failures: list[Run] = []
-    seeds = profile("seeds", programs.simulations(arguments.first_seed, arguments.seeds), failures)
+    seeds = profile("seeds", programs.simulations(arguments.first_seed, arguments.seeds, list(by_folder)), failures)
     suites = profile("test suites", programs.test_suites() if arguments.unit_tests else [], failures)
     mutants = {site: Mutant.at(site, seeds) for some in by_folder.values() for site in some}
     per_folder = (60 if changed else 150) // len(by_folder) if arguments.sample is None else arguments.sample

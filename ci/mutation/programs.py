@@ -26,6 +26,13 @@ TOPOLOGIES = [
     ONE_NODE, CLUSTER, ONE_NODE, "--changing --shards 3 --devices 8 --seconds 30",
     ONE_NODE, "--nodes 1 --devices 8 --seconds 30 --class hostile",
 ]
+# A single node hardly reaches core/node/cluster. Without --seconds, a plan ends with lasting faults.
+LASTING = "--nodes 3..7 --shards 6 --devices 8 --class single"
+CLUSTER_TOPOLOGIES = [
+    CLUSTER, LASTING, "--changing --shards 3 --devices 8 --seconds 30", "--nodes 10..12 --devices 8 --seconds 30",
+    "--slow-nodes", "--cells --shards 3 --devices 8 --seconds 40", LASTING, "--nodes 10..12 --devices 8 --class single",
+    "--changing --nodes 10..12 --shards 6 --devices 8 --seconds 30", CLUSTER,
+]
 SIMULATOR_KILLS = ("checker", "assertion", "crash", "hang")
 KILLS = (*SIMULATOR_KILLS, "unit test")
 Command = tuple[str, ...]
@@ -106,8 +113,9 @@ def site_table(program: str) -> list[str]:
     return subprocess.check_output([program], cwd=ROOT, env={"CHASQUI_MUTATION_SITES": "1"}, text=True).splitlines()
 
 
-def simulations(first_seed: int, count: int) -> list[Command]:
-    return [(SIMULATOR, "run", "--seed", str(first_seed + n), *TOPOLOGIES[n % len(TOPOLOGIES)].split()) for n in range(count)]
+def simulations(first_seed: int, count: int, folders: list[str]) -> list[Command]:
+    topologies = CLUSTER_TOPOLOGIES if all(folder.endswith("node/cluster") for folder in folders) else TOPOLOGIES
+    return [(SIMULATOR, "run", "--seed", str(first_seed + n), *topologies[n % len(topologies)].split()) for n in range(count)]
 
 
 def test_programs() -> list[str]:

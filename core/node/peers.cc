@@ -242,7 +242,11 @@ void Node::Impl::beat(Now now, Outputs& out) {
     }
   }
   if (!replay_.is_over()) {  // a replica may have quiesced while other logs were still being replayed
-    for (const Shard* shard : shards_.held()) shards_.touch(shard->id);
+    for (const Shard* shard : shards_.held()) {
+      shards_.touch(shard->id);
+      // No entry arrives through a tunnel, so that replica would keep the node unready until the partition heals.
+      if (proposals_.committed() == 0 && tunnels_.is_open(router_.of(shard->id).leader)) replay_.forget(shard->id);
+    }
   }
   map_changes_.beat(now, out);
   move_replicas(now, out);

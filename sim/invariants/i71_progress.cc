@@ -69,7 +69,7 @@ void Progress::see_call(Time at, const Fact& fact) {
   }
 }
 
-Progress::Request Progress::request_of(Time at, const FrameTaken& taken) const {
+Progress::Request Progress::request_of(Time at, const FrameTaken& taken) {
   const client::ClientFrame& frame = *taken.frame;
   const ShardId own = shard_of(taken.user, shards_);
   if (frame.has_hello()) return {at, "a Hello", {own}, 1};
@@ -83,8 +83,12 @@ Progress::Request Progress::request_of(Time at, const FrameTaken& taken) const {
     return {at, "a Send", {own, other, shard_of(*conversation, shards_)}, 2};
   }
   client::Payload payload;
-  if (conversation && payload.ParseFromString(frame.send().payload()) && !payload.has_change())
-    return {at, "a Send", {own, shard_of(*conversation, shards_)}, 2};
+  if (conversation && payload.ParseFromString(frame.send().payload())) {
+    // A change of members asks their shards, and its author's later messages wait for it.
+    Time& change_ends = changes_end_[{taken.user, *conversation}];
+    if (payload.has_change()) change_ends = at + static_cast<Time>(limits_.deadline_ms_max) * millisecond;
+    if (at >= change_ends) return {at, "a Send", {own, shard_of(*conversation, shards_)}, 2};
+  }
   return {at, "a request", {}, 3};
 }
 
@@ -110,9 +114,17 @@ void Progress::end(Time at, const RequestKey& key, client::Code code, std::strin
 }
 
 void Progress::check_readiness(Time at, const NodeMeasured& node) {
-  if (rule_.applies(at, node.node, {})) {
-    return check(node.readiness.accepts_sessions(), at, [&] {
-      return absl::StrCat("node ", node.node, " refuses new sessions, although it can reach every shard");
+  const bool must_serve = rule_.applies(at, node.node, {});
+  if (!must_serve || !node.readiness.lacks_leaders) unready_since_.erase(node.node);
+  if (must_serve) {
+    check(node.readiness.accepts_sessions(), at,
+          [&] { return absl::StrCat("node ", node.node, " refuses new sessions, although it can reach every shard"); });
+    if (!node.readiness.lacks_leaders) return;
+    // A handover leaves a shard without a leader for a moment.
+    const Time unready_for = at - unready_since_.try_emplace(node.node, at).first->second;
+    return check(unready_for <= rule_.bound(3) + second, at, [&] {
+      return absl::StrCat("node ", node.node, " has not been ready for ", unready_for / millisecond,
+                          " ms, although it can reach every shard");
     });
   }
   const Time since = at - isolated_sessions_max;

@@ -1,7 +1,7 @@
 // I71. Chat continues while a fault lasts. Wherever ProgressRule applies, within its bounds:
 // - each request succeeds, or is refused for a reason of its own or at a stated limit;
 // - each new event reaches the index and the sessions of its recipients, and each receipt reaches the sender;
-// - the node passes its load balancer's check.
+// - the node passes its load balancer's check, and becomes ready.
 // A node that is cut off from all others fails that check, and closes its sessions.
 //
 // Everything is observed at the nodes, so a device's own network and crashes excuse nothing.
@@ -65,7 +65,7 @@ class Progress : public Invariant {
 
   // i71_progress.cc
   void see_call(Time at, const Fact& fact);
-  [[nodiscard]] Request request_of(Time at, const FrameTaken& taken) const;
+  [[nodiscard]] Request request_of(Time at, const FrameTaken& taken);
   void begin(const RequestKey& key, Request request);
   void end(Time at, const RequestKey& key, client::Code code, std::string_view message);
   void check_readiness(Time at, const NodeMeasured& node);
@@ -88,6 +88,8 @@ class Progress : public Invariant {
   ProgressRule rule_;
   ProgressCounts counts_;
   std::map<RequestKey, Request> requests_;
+  std::map<std::uint32_t, Time> unready_since_;                    // by node, while the rule applies to it
+  std::map<std::pair<UserId, ConversationId>, Time> changes_end_;  // the deadline of a user's last change of a group
   std::set<SessionKey> honest_;
   std::map<SessionKey, Session> sessions_;  // honest ones that are logged in
   std::map<UserId, std::set<SessionKey>> sessions_of_;

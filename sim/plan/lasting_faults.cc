@@ -13,7 +13,7 @@ namespace {
 
 constexpr Time until_healed = 7'200 * second;  // longer than any plan
 // The links' timeouts and ProgressRule::recovery pass first, and then requests and their deliveries are judged.
-constexpr Time recovery_time = 17 * second;
+constexpr Time recovery_time = 18 * second;
 constexpr Time judged_time = 16 * second;
 constexpr std::size_t deeds_max = 150;
 
@@ -34,6 +34,11 @@ class LastingFaults {
     if ((kinds & 2U) != 0) lose_a_node();
     if ((kinds & 4U) != 0) slow_disks();
     if ((kinds & 8U) != 0) slow_a_processor();
+    if (dice_.chance(300'000)) {  // A node restarts under these faults.
+      Item& restart = add(ItemKind::Crash, any(processes_));
+      restart.at += second;
+      restart.length = 100 * millisecond;
+    }
     if (dice_.chance(100'000) && plan_.shards > 1) add(ItemKind::NoQuorum, 0).object = any(plan_.shards);
 
     const Time length = (recovery_time + 16 * delay_ + judged_time) / second * second;
