@@ -87,8 +87,8 @@ class Node {
   // session, but that one needs the fewest frames between nodes.
   [[nodiscard]] NodeId best_node_for(std::string_view first_message) const;
 
-  // It and the nodes that it has links or tunnels to hold more than half of its region's replicas. Otherwise it can do
-  // little or nothing.
+  // It and the nodes that it has links or tunnels to hold more than half of its region's replicas, or lead all of its
+  // shards. Otherwise it can do little or nothing.
   [[nodiscard]] bool reaches_majority() const;
   [[nodiscard]] Readiness readiness() const;
   // Redirects a frame that the driver has made itself, if its destination can be reached only through a tunnel.

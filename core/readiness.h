@@ -9,7 +9,7 @@ inline constexpr std::string_view no_majority_reason = "the node cannot reach a 
 
 struct Readiness {
   bool is_draining = false;
-  bool lacks_majority = false;  // Its links and tunnels reach at most half of its region's replicas.
+  bool lacks_majority = false;  // It misses a leader, and reaches at most half of its region's replicas.
   bool is_forming = false;      // A new cluster waits for its first feature level.
   bool lacks_leaders = false;   // Some shard of its region has no known leader, or its log is still being replayed.
 

@@ -73,12 +73,9 @@ std::string holding(const json::object& status, const json::object& process) {
 
 std::uint64_t shards_without_majority(const json::object& status) {
   if (!status.contains("places")) return 0;
-  json::array up;
-  for (const json::value& process : status.at("processes").as_array()) {
-    if (process.at("state") == "here" || process.at("state") == "linked") up.push_back(process.at("process"));
-  }
+  const std::set<std::uint64_t> up = running_nodes(status);
   const auto lacks_majority = [&up](const json::value& holders) {
-    const auto is_up = [&up](const json::value& holder) { return std::ranges::count(up, holder) > 0; };
+    const auto is_up = [&up](const json::value& holder) { return up.contains(holder.to_number<std::uint64_t>()); };
     return 2 * std::ranges::count_if(holders.as_array(), is_up) <= std::ssize(holders.as_array());
   };
   return static_cast<std::uint64_t>(std::ranges::count_if(status.at("places").as_array(), lacks_majority));
@@ -133,6 +130,7 @@ std::string copy_text(const json::object& copy) {
 // One line for each process, then how the shards stand.
 void print_status(const json::object& status) {
   const std::vector<std::uint64_t> with_map = numbers_at(status, "map_at");
+  const std::set<std::uint64_t> running = running_nodes(status);
   std::size_t up_with_map = 0;
   for (const json::value& one : status.at("processes").as_array()) {
     const json::object& process = one.as_object();
@@ -142,7 +140,7 @@ void print_status(const json::object& status) {
     std::string zone = process.contains("zone") ? " in " + string_at(process, "zone") : "";
     if (process.contains("region")) absl::StrAppend(&zone, " (", string_at(process, "region"), ")");
     const bool has_map = std::ranges::count(with_map, number) > 0;
-    if (has_map && (state == "here" || state == "linked")) ++up_with_map;
+    if (has_map && running.contains(number)) ++up_with_map;
     std::printf("node %llu  %s%s  %s%s\n", number, string_at(process, "address").c_str(), zone.c_str(),
                 state == "here"     ? absl::StrCat("this one, ", leads).c_str()
                 : state == "linked" ? absl::StrCat("up, ", leads).c_str()
@@ -153,7 +151,8 @@ void print_status(const json::object& status) {
                                                       "cluster replace ",
                                                       number)
                                              .c_str()
-                                       : "cannot be reached",
+                : running.contains(number) ? absl::StrCat("cannot be reached directly, ", leads).c_str()
+                                           : "cannot be reached",
                 holding(status, process).c_str());
   }
   std::printf("%llu shards, %llu without a leader; of the %llu that this node holds %llu lack a full set of replicas\n",

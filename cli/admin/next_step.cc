@@ -39,6 +39,19 @@ std::optional<std::uint64_t> find_drainable(const boost::json::object& status,
 
 }  // namespace
 
+std::set<std::uint64_t> running_nodes(const boost::json::object& status) {
+  std::set<std::uint64_t> running;
+  for (const boost::json::object& process : objects_at(status, "processes")) {
+    const std::string state = string_at(process, "state");
+    if (state == "here" || state == "linked") running.insert(number_at(process, "process"));
+  }
+  for (const boost::json::object& warning : objects_at(status, "warnings")) {
+    if (string_at(warning, "code") != "link_down") continue;
+    for (const std::uint64_t node : numbers_at(warning, "nodes")) running.insert(node);
+  }
+  return running;
+}
+
 NextStep recovery_step(const boost::json::object& status, const std::string& data_directory) {
   const std::string config = config_option(status);
   NextStep step{"recover", "If that data is permanently lost, stop all nodes, and run",
@@ -63,11 +76,8 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
   const auto step = [&here](const char* action, const std::string& arguments, std::string message) {
     return NextStep{action, std::move(message), absl::StrCat("chasqui cluster ", action, arguments, here)};
   };
-  std::set<std::uint64_t> running;  // even if this node cannot reach them
+  const std::set<std::uint64_t> running = running_nodes(status);
   for (const boost::json::object& warning : objects_at(status, "warnings")) {
-    if (string_at(warning, "code") == "link_down") {
-      for (const std::uint64_t node : numbers_at(warning, "nodes")) running.insert(node);
-    }
     if (string_at(warning, "code") == "started_empty")
       return step("advise", config_option(status), "Unless this server is meant to be new, stop it, and run");
     if (string_at(warning, "code") == "wrong_data")
@@ -112,7 +122,7 @@ std::optional<NextStep> next_step(const boost::json::object& status, const std::
   const auto is_missing = [&missing](std::uint64_t node) { return std::ranges::count(missing, node) > 0; };
   const bool is_map_lost = !with_map.empty() && 2 * std::ranges::count_if(with_map, is_missing) >= std::ssize(with_map);
   if (number_at(status, "without_majority") > 0) {
-    if (missing.empty() && !running.empty()) return std::nullopt;
+    if (missing.empty()) return std::nullopt;
     NextStep next = recovery_step(status, data_directory);
     if (const auto node = serving >= 3 ? find_drainable(status, missing) : std::nullopt) {
       const std::string why =

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <boost/json/object.hpp>
+#include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace chasqui::cli {
@@ -20,5 +22,8 @@ struct NextStep {
 [[nodiscard]] std::optional<NextStep> next_step(const boost::json::object& status, const std::string& data_directory);
 // The recovery from all nodes that are running.
 [[nodiscard]] NextStep recovery_step(const boost::json::object& status, const std::string& data_directory);
+
+// Returns the nodes that are known to run, even if the node that has reported `status` has no link to them.
+[[nodiscard]] std::set<std::uint64_t> running_nodes(const boost::json::object& status);
 
 }  // namespace chasqui::cli

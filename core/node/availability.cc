@@ -24,6 +24,9 @@ void Node::route(PeerSend& send) const {
 
 bool Node::Impl::reaches_majority() const {
   if (leadership_.reaches_majority()) return true;
+  // A few nodes may hold the majorities of all shards. Without any link, the known leaders may be outdated.
+  const auto is_linked = [this](NodeId node) { return leadership_.is_reachable(node); };
+  if (router_.all_led() && std::ranges::any_of(neighbours_.all(), is_linked)) return true;
   return !tunnels_.is_empty() && leadership_.reaches_majority([this](NodeId node) { return tunnels_.is_open(node); });
 }
 
@@ -63,8 +66,8 @@ std::vector<NodeId> Node::Impl::nodes_to_tunnel_to(Now now) const {
   return nodes;
 }
 
-void Node::Impl::tunnel_opened(NodeId node) {
-  losses_.peer_runs(node, levels::tunnels);
+void Node::Impl::path_opened(NodeId node) {
+  if (tunnels_.is_open(node)) losses_.peer_runs(node, levels::tunnels);
   for (const Shard* shard : shards_.held()) {
     if (shard->led()) announce(shard->id, node);
   }

@@ -195,13 +195,14 @@ class Node::Impl final : private Service, private ShardAsks::Leader, private Tun
   // Returns whether a replica has changed its role.
   [[nodiscard]] bool take(Now now, NodeId from, peer::RaftFrame& frame, Outputs& out);
   void take(Now now, NodeId from, const peer::Clock& clock, Outputs& out);
+  void take(Now now, PeerFrame& in, Outputs& out);
   void take(Now now, PeerFrame& in, peer::Tunnel& tunnel, Outputs& out);
   void beat(Now now, Outputs& out);  // each second, with peers
 
   // availability.cc
   void close_isolated_sessions(Now now, Outputs& out);
   [[nodiscard]] std::vector<NodeId> nodes_to_tunnel_to(Now now) const;
-  void tunnel_opened(NodeId node) override;
+  void path_opened(NodeId node) override;
   void path_ended(NodeId node) override;  // a link or a tunnel
 
   // leaders.cc

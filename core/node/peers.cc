@@ -28,6 +28,12 @@ bool Node::Impl::is_peer(NodeId node) const {
 // ------------------------------------------------------------------------------------------------------- frames in
 
 void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
+  // It is from before the change of path, and its sender repeats it like a frame that a broken link has lost.
+  if (tunnels_.is_open(in.from) && Tunnels::may_carry(in.bytes)) return;
+  take(now, in, out);
+}
+
+void Node::Impl::take(Now now, PeerFrame& in, Outputs& out) {
   peer::PeerFrame frame;
   if (!is_peer(in.from) || feature_level_.is_older(in.from) || in.bytes.size() > bounds::peer_frame_bytes_max ||
       !frame.ParseFromString(in.bytes)) {
@@ -71,7 +77,7 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
     }
     case peer::PeerFrame::kClock: return take(now, in.from, frame.clock(), out);
     case peer::PeerFrame::kTunnel: return take(now, in, *frame.mutable_tunnel(), out);
-    case peer::PeerFrame::kTunnelPaths: return tunnels_.take(now, in.from, frame.tunnel_paths());
+    case peer::PeerFrame::kTunnelPaths: return tunnels_.take(now, in.from, frame.tunnel_paths(), out);
     case peer::PeerFrame::kLeaderNews:
       if (!neighbours_.is_large()) break;
       return take(now, in.from, frame.leader_news(), out);
@@ -158,7 +164,7 @@ void Node::Impl::take(Now now, PeerFrame& in, peer::Tunnel& tunnel, Outputs& out
   const NodeId origin = tunnels_.take(now, in, tunnel, out);
   if (!origin) return;
   PeerFrame carried{origin, std::move(*tunnel.mutable_frame()), in.more_follow};
-  input(now, carried, out);
+  take(now, carried, out);
   in.more_follow = carried.more_follow;
 }
 
@@ -180,7 +186,7 @@ void Node::Impl::input(Now now, PeerReachable& in, Outputs& out) {
     PeerUnreachable broken{in.node};
     input(now, broken, out);
   }
-  tunnels_.linked(in.node, in.level, out);
+  tunnels_.linked(now, in.node, in.level, out);
   state_transfer_.reachable(now, in.node, out);
   leadership_.reachable(now, in.node);
   neighbours_.reachable(in.node, in.level);
@@ -205,7 +211,7 @@ void Node::Impl::input(Now now, PeerUnreachable& in, Outputs& out) {
   leadership_.unreachable(now, in.node);
   clock_.forget_peer(now, in.node);
   neighbours_.unreachable(now, in.node);
-  tunnels_.unlinked(in, out);
+  tunnels_.unlinked(now, in, out);
   if (!tunnels_.is_open(in.node)) path_ended(in.node);
   for (Shard* shard : shards_.held()) {
     const ReplicaId peer = stores_.replica_of(shard->id, in.node);

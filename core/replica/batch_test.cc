@@ -61,7 +61,10 @@ TEST_F(BatchTest, what_waited_too_long_is_dropped_before_it_is_proposed) {
   now.mono = now.mono + milliseconds(50);
   batch.take_expired(now, origins);
   EXPECT_EQ(origins, (std::vector<int>{1}));
-  EXPECT_EQ(batch.next_deadline(), MonoTime{} + milliseconds(1000));
+  EXPECT_EQ(batch.next_deadline(), MonoTime{} + seconds(3)) << "it waits only for the disk";
+  limits.raft_entry_commands_max = 1;
+  ASSERT_TRUE(batch.add(send(3), 3, now, MonoTime::never()));
+  EXPECT_EQ(batch.next_deadline(), MonoTime{} + seconds(1)) << "the shard is overloaded";
 }
 
 }  // namespace

@@ -39,7 +39,7 @@ void add_link_warnings(const NodeReports& reports, StatusWarnings& warnings) {
                         {one, other},
                         absl::StrCat("Nodes ", one, " and ", other,
                                      " are running, but cannot reach each other. Check the network and the firewall "
-                                     "between them, and search their logs for \"peer\".")});
+                                     "between them, and search their logs for \"cannot be reached\" and \"peer\".")});
   }
 }
 

@@ -179,7 +179,8 @@ void BlobPuller::fail(Pull& pull) {
     logging::log(logging::Level::Error, "a file cannot be fetched from any replica",
                  {{"file", absl::BytesToHexString(pull.wanted.hash)},
                   {"advice",
-                   "A new replica does not vote without it. Start all nodes, check the free disk space, or copy the "
+                   "A new replica does not vote without it. Start all nodes, check the free space and the permissions "
+                   "of this node's data directory, or copy the "
                    "file from a backup."}});
   }
   const auto pause =

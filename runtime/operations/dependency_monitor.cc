@@ -33,7 +33,7 @@ void DependencyMonitor::look() {
   health_.record(Dependency::Log, logging::check(), mono_now());
   const bool lacks_leaders = hooks_.expects_leaders() && nodes_.first().watch().shards_without_leader > 0;
   health_.record(Dependency::Majority,
-                 lacks_leaders ? absl::UnavailableError("it reaches no leader for some shards") : absl::OkStatus(),
+                 lacks_leaders ? absl::UnavailableError("some shards have no reachable leader") : absl::OkStatus(),
                  mono_now());
   probe_attachments();
   if (looks_ % looks_per_sign_on_probe == 0 || health_.is_suspect(Dependency::SignOn)) hooks_.probe_sign_on();

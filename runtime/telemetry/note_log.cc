@@ -1,6 +1,7 @@
 #include "runtime/telemetry/note_log.h"
 
 #include "core/base/performance.h"
+#include "core/base/process_numbers.h"
 #include "core/describe.h"
 #include "net/http/problem.h"
 #include "runtime/base/logging.h"
@@ -184,11 +185,17 @@ void write_line(const Note& note, Level level) {
                            {"action",
                             "A replica that lacks these entries must copy the shard. To keep more of them, free some "
                             "disk space or raise limits.log_retention_disk_percent."}});
-    case NoteKind::TunnelOpened: return logging::log(level, sentence, {{"node", note.a}, {"via", note.b}});
+    case NoteKind::TunnelOpened:
+      return logging::log(level, sentence,
+                          {{"node", process_of(NodeId(note.a)).value()},
+                           {"thread", place_of(NodeId(note.a))},
+                           {"via", process_of(NodeId(note.b)).value()}});
     case NoteKind::IsolatedSessionsClosed:
       return logging::log(level, "closing all sessions, because this node cannot reach a majority of the cluster",
                           {{"sessions", note.a}});
     case NoteKind::TunnelClosed:
+      return logging::log(level, sentence,
+                          {{"node", process_of(NodeId(note.a)).value()}, {"thread", place_of(NodeId(note.a))}});
     case NoteKind::RepairStarted: return logging::log(level, sentence, {{"node", note.a}});
     case NoteKind::RepairFinished:
       return logging::log(level, sentence,

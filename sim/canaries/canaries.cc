@@ -597,6 +597,11 @@ constexpr Canary all_canaries[] = {
     {960, "no_tunnels", "nodes without a link do not use the nodes between them", {71}, "lasting"},
     {961, "slow_votes_wasted", "an election restarts before slow disks have synced its votes", {71}, "lasting"},
     {962, "isolated_node_keeps_sessions", "an isolated node never closes its sessions", {71}, "lasting"},
+    {963,
+     "breaking_link_trusted",
+     "each new connection of a link that carries nothing closes its tunnel",
+     {71},
+     "lasting"},
     {360, "leaver_not_flagged", "existing conversations do not notice a suspension or a deletion", {60}, ""},
     {362, "retry_not_replayed", "a retry with an Idempotency-Key fails once its recipient is deleted", {60}, ""},
 };

@@ -50,9 +50,13 @@ std::string ScimAccounts::outstanding() const {
     const ConversationId id = ConversationId::parse(row->first.substr(prefix.size())).value_or(ConversationId());
     const GroupModel* group = model_.group(id);
     const auto& listed = record.scim_group().members();
-    if (group == nullptr || std::cmp_not_equal(group->size(), listed.size() + 1) ||
-        !std::ranges::all_of(listed, [group](std::uint64_t user) { return group->is_member(UserId(user)); }))
-      return absl::StrCat("the conversation ", id.hex(), " has not followed its SCIM group");
+    const std::string subject = absl::StrCat("the conversation ", id.hex(), " of a SCIM group ");
+    if (group == nullptr) return subject + "does not exist";
+    for (const std::uint64_t user : listed) {
+      if (!group->is_member(UserId(user))) return absl::StrCat(subject, "lacks user ", user);
+    }
+    if (std::cmp_not_equal(group->size(), listed.size() + 1))
+      return absl::StrCat(subject, "has ", group->size() - 1, " people, but the client lists ", listed.size());
   }
   return {};
 }

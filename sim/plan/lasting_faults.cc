@@ -88,9 +88,12 @@ class LastingFaults {
   }
 
   void cut_links() {
-    const std::uint64_t shape = dice_.roll(0, 9);
+    const std::uint64_t shape = dice_.roll(0, 11);
     const std::uint32_t one = any(processes_);
-    if (shape < 4) {  // two racks, and a node that reaches both
+    if (shape >= 10) {  // a link that connects again and again, but carries nothing
+      cut(one, (one + 1) % processes_);
+      plan_.items.back().size = 5;
+    } else if (shape < 4) {  // two racks, and a node that reaches both
       Item& split = add(ItemKind::Split, one);
       split.object = 1;
       split.size = dice_.bits() >> 1U;

@@ -88,7 +88,9 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
   X(FrozenClock, "frozen_clock", "the wall clock of node `subject` stands still for `length`, then is right again")    \
   X(Damage, "damage", "a record of node `subject` goes bad and is found so at its start, `length` later")              \
   X(LostSyncs, "lost_syncs", "what node `subject` syncs in `size` ms is gone after a cut; object 1: guard, store too") \
-  X(Cut, "cut", "nothing passes from node `subject` to node `object` for `length`; size +1: nor back, +2: unnoticed")  \
+  X(Cut, "cut",                                                                                                        \
+    "nothing passes from node `subject` to node `object` for `length`; size +1: nor back, +2: unnoticed, "             \
+    "+4: but dials succeed")                                                                                           \
   X(Isolate, "isolate",                                                                                                \
     "node `subject` and all others part for `length`; size 1: it hears nobody, 2: nobody hears it")                    \
   X(Split, "split", "two sides for `length`, by the bits of `size`; node `subject` sees both if object is 1")          \

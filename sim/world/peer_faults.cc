@@ -42,6 +42,9 @@ void Peers::partition(const Item& item, bool on) {
   if (item.kind == ItemKind::Cut) {
     const std::uint32_t other = plan_.process_of(item.object % plan_.nodes);
     const bool unnoticed = (item.size & 2) != 0;
+    const std::array ends{std::min(one, other), std::max(one, other)};
+    if ((item.size & 4) != 0 && on) black_holes_.insert(ends);
+    if ((item.size & 4) != 0 && !on) black_holes_.erase(ends);
     cut_path(one, other, unnoticed, on);
     if ((item.size & 1) != 0) cut_path(other, one, unnoticed, on);
     return;
@@ -101,7 +104,7 @@ bool Peers::has_undetected_failure() {
   const auto is_undetected = [this](const PeerLink& link) {
     const auto is_frozen = [&](std::size_t side) { return world_.processes.is_frozen(link.ends[side]); };
     const auto relies_on_it = [&](std::size_t side) { return link.sides[side].open && !is_frozen(side); };
-    if (link.inner() || (!relies_on_it(0) && !relies_on_it(1))) return false;
+    if (link.inner() || black_holes_.contains(link.ends) || (!relies_on_it(0) && !relies_on_it(1))) return false;
     return !link.alive || is_frozen(0) || is_frozen(1) || net_.is_cut(link.ends[0], link.ends[1]) ||
            net_.is_cut(link.ends[1], link.ends[0]);
   };
@@ -116,6 +119,7 @@ void Peers::heal() {
     }
   }
   net_.mend_all();
+  black_holes_.clear();
   world_.silences.heal();
   // Shards whose replicas cannot agree on the time serve nobody (R7): so clocks are set right as well.
   for (const auto& node : world_.nodes) node->set_clock_right(now());

@@ -118,7 +118,8 @@ void Peers::dials(PeerLink& link, std::uint64_t last) {
   Time takes = 2 * frame_delay(link, side);
   // Who gets no answer tries for a while.
   const std::uint64_t bits = noise(Concern::Connect, ~direction_of(link.number, 0), link.dials);
-  const bool silent = net_.is_cut(link.ends[0], link.ends[1]) || net_.is_cut(link.ends[1], link.ends[0]);
+  const bool silent = (net_.is_cut(link.ends[0], link.ends[1]) || net_.is_cut(link.ends[1], link.ends[0])) &&
+                      !black_holes_.contains(link.ends);
   if (silent || (is_on_demand_ && !answers_dials(link.ends[1 - side])))
     takes += static_cast<Time>(between(bits, 500, 3'000)) * millisecond;
   push(now() + takes, EventKind::PeerDialed, link.number, link.dials);
@@ -133,7 +134,7 @@ void Peers::dialed(PeerLink& link, std::uint64_t dial) {
   for (std::size_t side = 0; side < 2; ++side) {
     const std::uint32_t process = link.ends[side];
     stands = stands && world_.processes.is_up(process) && !world_.processes.is_frozen(process) &&
-             !net_.is_cut(process, link.ends[1 - side]);
+             (!net_.is_cut(process, link.ends[1 - side]) || black_holes_.contains(link.ends));
   }
   if (stands) return connect(link);
   const std::uint64_t bits = noise(Concern::Connect, ~direction_of(link.number, 1), link.dials);
@@ -182,6 +183,7 @@ void Peers::connect(PeerLink& link) {
     if (!is_known) tell(link, i, Told::Reachable);
     put_on_wire(link, i, now());
   }
+  if (black_holes_.contains(link.ends)) watch(link);
 }
 
 // Nothing passes any more but what is already on its way, and of that not all. `told` by side: it learns at once.

@@ -4,8 +4,10 @@
 // net/peer/peer_links.h makes them (peer_demand.cc).
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <set>
 
 #include "sim/peer_net.h"
 #include "sim/virtual_node.h"
@@ -72,6 +74,8 @@ class Peers : public Part {
   PeerNet net_;
   std::vector<bool> is_machine_gone_;  // by process
   std::uint64_t breaks_ = 0;
+  // Cut links whose handshake still passes, as if only large packets were dropped; by their ends, the lower first.
+  std::set<std::array<std::uint32_t, 2>> black_holes_;
 };
 
 }  // namespace chasqui::sim

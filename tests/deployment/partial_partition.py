@@ -54,6 +54,8 @@ def two_racks_chat_through_tunnels(deploy: Callable[..., Site]) -> None:
         for node in site.nodes:
             assert fetch(f"{site.host}:{7400 + node}", "GET", "/readyz")[0] == 200
         wait_for("the status still names the links", lambda: site.cluster(5, "status").stderr.count("cannot reach each other") == 4)
+        wait_for("a rack knows that the other runs", lambda: site.cluster(1, "status", code=None).stdout.count("reached directly") == 2)
+        assert "majority" not in site.cluster(1, "status", code=None).stdout.replace("loses its majority if", "")
 
         site.restart_racks(is_cut=False)
         wait_for("links have replaced the tunnels", lambda: site.tunnels() == [0] * 5)

@@ -34,6 +34,13 @@ class DelayWindow {
   }
 
   [[nodiscard]] Duration last_second() const { return from_us(seconds_us_.front()); }
+  // Returns the newest delay, unless it is older than `count` seconds.
+  [[nodiscard]] Duration newest_within(std::size_t count) const {
+    for (std::size_t age = 0; age < count; ++age) {
+      if (seconds_us_.at(age) > 0) return from_us(seconds_us_.at(age));
+    }
+    return {};
+  }
   // Returns the delay that `count` of the seconds have reached.
   [[nodiscard]] Duration reached_in(std::size_t count) const {
     CHASQUI_ASSERT(count >= 1 && count <= length_s, "the window has that many seconds");

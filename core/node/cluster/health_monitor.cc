@@ -132,6 +132,11 @@ void HealthMonitor::end_second(MonoTime now, Outputs& out) {
   const bool was_paused = lags_.reached_in(1).ns >= stall_min.ns / 2;  // which also prolongs a sync
   if (was_paused || now - previous_stall_.at > stall_remembered_for) previous_stall_.length = {};
   if (now - last_stall_.at > stall_remembered_for) last_stall_.length = {};
+  // The window itself remembers a disk that was slow throughout. As a stall, it would excuse slow peers for a minute.
+  if (syncs_.reached_in(2 * sustained_seconds).ns >= last_stall_.length.ns / 4) {
+    last_stall_.length = {};
+    previous_stall_.length = {};
+  }
   std::erase_if(peers_, [now](const auto& entry) { return now - entry.second.heard_at > health_valid_for; });
   for (auto& [node, peer] : peers_) peer.round_trips.end_second();
   (saturated_seconds_ <<= 1)[0] = load_.is_saturated;
@@ -141,6 +146,7 @@ void HealthMonitor::end_second(MonoTime now, Outputs& out) {
   degradation_.update(now, compare(), own_.is_busy(), out);
 
   own_.set_sync_us(to_health_us(std::max(syncs_.reached_in(reported_seconds), last_stall_.length)));
+  own_.set_last_sync_us(to_health_us(syncs_.newest_within(sustained_seconds)));
   own_.set_lag_us(to_health_us(lags_.reached_in(reported_seconds)));
   own_.set_round_trip_us(to_health_us(network_delay(reported_seconds)));
   own_.set_cpu_percent(load_.cpu_percent);
@@ -202,9 +208,9 @@ Willingness HealthMonitor::willingness(NodeId node, ShardId shard) const {
 }
 
 Duration HealthMonitor::sync_time(NodeId node) const {
-  if (node == config_.node) return DelayWindow::from_us(own_.sync_us());
+  if (node == config_.node) return DelayWindow::from_us(own_.last_sync_us());
   const auto peer = peers_.find(node);
-  return DelayWindow::from_us(peer == peers_.end() ? 0 : peer->second.health.sync_us());
+  return DelayWindow::from_us(peer == peers_.end() ? 0 : peer->second.health.last_sync_us());
 }
 
 // This takes longer than the degradation of a node whose links are all slow, which is reported instead.

@@ -158,6 +158,22 @@ TEST(ClusterOfThree, whose_disk_stands_still_just_as_it_is_elected_lets_another_
   EXPECT_NE(t.world.leader_of(t.of_both), 0U);
 }
 
+TEST(ClusterOfThree, a_shard_does_not_go_home_while_the_handover_would_take_seconds) {
+  Town t;
+  t.world.run_for(seconds(20));
+  const std::size_t home = t.world.leader_of(t.of_both);
+  t.world.kill(home);
+  t.world.run_for(seconds(3));
+  t.world.restart(home);
+  for (int second = 0; second < 20; ++second) {
+    for (std::size_t node = 1; node <= 3; ++node) t.world.input(node, LogAppended{AppendId(), milliseconds(600)});
+    t.world.run_for(seconds(1));
+  }
+  EXPECT_EQ(t.world.shards_led(home), 0U);
+  t.world.run_for(seconds(12));
+  EXPECT_EQ(t.world.leader_of(t.of_both), home) << "the disks are fast again";
+}
+
 TEST(ClusterOfThree, a_disk_that_stands_still_costs_its_shards_two_seconds_and_gets_them_back_when_it_is_well) {
   Town t;
   t.world.run_for(seconds(20));

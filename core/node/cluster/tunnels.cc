@@ -18,6 +18,11 @@ namespace {
 
 constexpr std::size_t distant_advisers_max = 8;  // each second, besides the neighbours
 constexpr std::size_t envelope_bytes_max = 128;
+constexpr std::uint32_t breaks_until_unstable = 2;
+constexpr Duration breaks_remembered_for = seconds(60);
+constexpr Duration stable_after = seconds(6);  // A link that drops large packets times out in a third of this.
+// Without a response, another path is tried. An end that is silent for so long may have given the tunnel up.
+constexpr Duration opening_timeout = seconds(2);
 
 }  // namespace
 
@@ -60,13 +65,17 @@ bool Tunnels::is_supported() const {
   return config_.level >= levels::tunnels && !CHASQUI_CANARY("no_tunnels");
 }
 
-bool Tunnels::can_relay(NodeId node) const {
+bool Tunnels::has_stable_link(NodeId node) const {
   const auto link = links_.find(node);
-  return link != links_.end() && link->second >= levels::tunnels;
+  return link != links_.end() && link->second.is_stable;
+}
+
+bool Tunnels::can_relay(NodeId node) const {
+  return has_stable_link(node) && links_.at(node).level >= levels::tunnels;
 }
 
 bool Tunnels::may_have_tunnel(NodeId node) const {
-  return owner_.is_peer(node) && !links_.contains(node) && !refused_.contains(node);
+  return owner_.is_peer(node) && !has_stable_link(node) && !refused_.contains(node);
 }
 
 bool Tunnels::is_valid(const Path& path) const {
@@ -88,15 +97,22 @@ std::size_t Tunnels::count_open() const {
 
 // ------------------------------------------------------------------------------------------------------------- links
 
-void Tunnels::linked(NodeId node, std::uint32_t level, Outputs& out) {
-  close(node, out);
+void Tunnels::linked(Now now, NodeId node, std::uint32_t level, Outputs& out) {
+  const auto breaks = breaks_.find(node);
+  const bool keeps_breaking = breaks != breaks_.end() && breaks->second.count >= breaks_until_unstable &&
+                              level >= levels::tunnels && !CHASQUI_CANARY("breaking_link_trusted");
   refused_.erase(node);
-  links_[node] = level;
+  links_[node] = {level, now.mono, !keeps_breaking};
+  if (!keeps_breaking) close(node, out);
 }
 
 // A tunnel that starts with this link is left to expire, because the link usually returns at once.
-void Tunnels::unlinked(const PeerUnreachable& link, Outputs& out) {
-  links_.erase(link.node);
+void Tunnels::unlinked(Now now, const PeerUnreachable& link, Outputs& out) {
+  if (links_.erase(link.node) > 0 && is_supported()) {
+    Breaks& breaks = breaks_[link.node];
+    breaks = {breaks.count + 1, now.mono};
+  }
+  if (link.is_dead) breaks_.erase(link.node);  // A restart is no fault of the link.
   if (!link.is_refused) return;
   refused_.insert(link.node);
   close(link.node, out);
@@ -105,12 +121,23 @@ void Tunnels::unlinked(const PeerUnreachable& link, Outputs& out) {
 void Tunnels::forget(NodeId node, Outputs& out) {
   close(node, out);
   refused_.erase(node);
+  breaks_.erase(node);
 }
 
 // ----------------------------------------------------------------------------------------------------- finding a path
 
-void Tunnels::beat(Now now, const std::vector<NodeId>& wanted, Outputs& out) {
+void Tunnels::beat(Now now, std::vector<NodeId> wanted, Outputs& out) {
   if (!is_supported()) return;
+  std::erase_if(breaks_, [&](const auto& one) {
+    const bool is_on_probation = links_.contains(one.first) && !has_stable_link(one.first);
+    return !is_on_probation && now.mono - one.second.last_at >= breaks_remembered_for;
+  });
+  for (const auto& [node, breaks] : breaks_) {
+    const auto link = links_.find(node);
+    if (link == links_.end() || link->second.is_stable) continue;
+    link->second.is_stable = now.mono - link->second.since >= stable_after;
+    link->second.is_stable ? close(node, out) : wanted.push_back(node);
+  }
   for (auto next = tunnels_.begin(); next != tunnels_.end();) {
     const auto& [node, tunnel] = *next++;
     if (tunnel.expires_at <= now.mono) {
@@ -153,8 +180,13 @@ std::vector<NodeId> Tunnels::next_advisers() {
   return advisers;
 }
 
-void Tunnels::take(Now now, NodeId from, const peer::TunnelPaths& paths) {
+void Tunnels::take(Now now, NodeId from, const peer::TunnelPaths& paths, Outputs& out) {
   if (!is_supported() || paths.wanted_size() > wanted_max) return;
+  if (paths.uses_link()) {  // It has dropped the frames of this link so far, even if this node had no tunnel.
+    if (is_open(from)) out.push_back(Note{NoteKind::TunnelClosed, {}, {}, from.value(), 0});
+    tunnels_.erase(from);
+    return change_path(from);
+  }
   peer::TunnelPaths response;
   for (const std::uint64_t node : paths.wanted()) offer_path(from, NodeId(node), response);
   if (!response.offers().empty()) peers_.to(from).others.emplace_back().mutable_tunnel_paths()->Swap(&response);
@@ -188,18 +220,21 @@ void Tunnels::offer_path(NodeId to, NodeId wanted, peer::TunnelPaths& response) 
 void Tunnels::begin(Now now, Path path) {
   const NodeId node = path.back();
   if (tunnels_.contains(node) || !may_have_tunnel(node) || !is_valid(path)) return;
-  const Tunnel& tunnel = tunnels_[node] = {++last_id_, std::move(path), now.mono + timeout};
+  const Tunnel& tunnel = tunnels_[node] = {++last_id_, std::move(path), now.mono + opening_timeout};
   send_empty_frame(tunnel).set_opens(true);
 }
 
 void Tunnels::accept(Now now, std::uint64_t id, Path path, Outputs& out) {
   const NodeId node = path.back();
   // If the link was closed for idleness, only an attempt to use it shows whether it still works.
-  if (links_.contains(node)) return peers_.knock(node);
+  if (has_stable_link(node)) return peers_.knock(node);
   if (!may_have_tunnel(node) || !is_valid(path)) return;
   // A delayed request must not replace a tunnel that works. If both ends ask at once, the lower node's request wins.
   const auto existing = tunnels_.find(node);
-  if (existing != tunnels_.end() && (existing->second.is_open || config_.node < node)) return;
+  if (existing != tunnels_.end()) {
+    const bool works = existing->second.expires_at - now.mono > opening_timeout;
+    if (existing->second.is_open ? works : config_.node < node) return;
+  }
   Tunnel& tunnel = tunnels_[node] = {id, std::move(path), now.mono + timeout};
   send_empty_frame(tunnel);
   open(tunnel, out);
@@ -209,7 +244,7 @@ void Tunnels::open(Tunnel& tunnel, Outputs& out) {
   CHASQUI_MARK("tunnel_opened");
   tunnel.is_open = true;
   out.push_back(Note{NoteKind::TunnelOpened, {}, {}, tunnel.path.back().value(), tunnel.path.front().value()});
-  owner_.tunnel_opened(tunnel.path.back());
+  change_path(tunnel.path.back());
 }
 
 void Tunnels::close(NodeId node, Outputs& out) {
@@ -217,7 +252,18 @@ void Tunnels::close(NodeId node, Outputs& out) {
   tunnels_.erase(node);
   if (!was_open) return;
   out.push_back(Note{NoteKind::TunnelClosed, {}, {}, node.value(), 0});
+  if (!links_.contains(node)) return owner_.path_ended(node);
+  if (links_.at(node).level >= levels::tunnels) {  // It must precede this step's other frames.
+    peer::PeerFrame frame;
+    frame.mutable_tunnel_paths()->set_uses_link(true);
+    out.push_back(PeerSend{node, frame.SerializeAsString()});
+  }
+  change_path(node);
+}
+
+void Tunnels::change_path(NodeId node) {
   owner_.path_ended(node);
+  owner_.path_opened(node);
 }
 
 // ------------------------------------------------------------------------------------------------------------ frames
@@ -274,7 +320,7 @@ NodeId Tunnels::take(Now now, PeerFrame& received, const peer::Tunnel& tunnel, O
 void Tunnels::check_invariants() const {
   for (const auto& [node, tunnel] : tunnels_) {
     CHASQUI_ASSERT(is_supported(), "an older version has no tunnels");
-    CHASQUI_ASSERT(may_have_tunnel(node), "a tunnel leads to a member that is neither linked nor refused");
+    CHASQUI_ASSERT(may_have_tunnel(node), "a tunnel leads to a member that has no stable link, and is not refused");
     CHASQUI_ASSERT(tunnel.path.size() >= 2 && tunnel.path.size() <= relays_max + 1 && tunnel.path.back() == node,
                    "a tunnel passes through a few other nodes");
   }

@@ -5,8 +5,10 @@
 //   3. The node opens a tunnel on an offered path. Both ends then send a frame each second, or the tunnel expires.
 //
 // A tunnel has one path and one ID, and each frame names both. The nodes in between keep no state, and frames stay in
-// order. A tunnel exists only while neither end has a link to the other, so its frames never mix with those of a link.
-// As on a link whose queue is full, a frame may be lost.
+// order. As on a link whose queue is full, a frame may be lost.
+//
+// A link that keeps breaking counts as missing until it has lasted for a few seconds. While a tunnel is open, the
+// frames that it could carry are dropped if they arrive on such a link, so the two paths never mix.
 //
 // Raft, snapshots and Clock frames never use a tunnel. Elections, leases and failure detection therefore depend on
 // links alone.
@@ -38,7 +40,7 @@ class Tunnels {
    public:
     [[nodiscard]] virtual bool is_peer(NodeId node) const = 0;
     // Both are called when the tunnel's state has already changed.
-    virtual void tunnel_opened(NodeId node) = 0;
+    virtual void path_opened(NodeId node) = 0;
     virtual void path_ended(NodeId node) = 0;
 
    protected:
@@ -50,13 +52,13 @@ class Tunnels {
           std::uint64_t first_id)
       : config_(config), neighbours_(neighbours), peers_(peers), owner_(owner), last_id_(first_id) {}
 
-  void linked(NodeId node, std::uint32_t level, Outputs& out);
-  void unlinked(const PeerUnreachable& link, Outputs& out);
+  void linked(Now now, NodeId node, std::uint32_t level, Outputs& out);
+  void unlinked(Now now, const PeerUnreachable& link, Outputs& out);
   void forget(NodeId node, Outputs& out);  // It is no longer a member.
 
   // Called each second. `wanted` are the nodes that this node needs and has no link to.
-  void beat(Now now, const std::vector<NodeId>& wanted, Outputs& out);
-  void take(Now now, NodeId from, const peer::TunnelPaths& paths);
+  void beat(Now now, std::vector<NodeId> wanted, Outputs& out);
+  void take(Now now, NodeId from, const peer::TunnelPaths& paths, Outputs& out);
   // `received` is the frame that contains `tunnel`, and is consumed if this node only forwards it. Returns the tunnel's
   // other end if `tunnel.frame()` is for this node, and otherwise 0.
   [[nodiscard]] NodeId take(Now now, PeerFrame& received, const peer::Tunnel& tunnel, Outputs& out);
@@ -71,6 +73,15 @@ class Tunnels {
 
  private:
   using Path = std::vector<NodeId>;  // from the first relay to the other end
+  struct Link {
+    std::uint32_t level = 0;  // of the peer
+    MonoTime since;
+    bool is_stable = true;
+  };
+  struct Breaks {
+    std::uint32_t count = 0;  // each soon after the one before
+    MonoTime last_at;
+  };
   struct Tunnel {
     std::uint64_t id = 0;
     Path path;
@@ -79,6 +90,7 @@ class Tunnels {
   };
 
   [[nodiscard]] bool is_supported() const;
+  [[nodiscard]] bool has_stable_link(NodeId node) const;
   [[nodiscard]] bool can_relay(NodeId node) const;
   [[nodiscard]] bool may_have_tunnel(NodeId node) const;
   [[nodiscard]] bool is_valid(const Path& path) const;
@@ -89,6 +101,7 @@ class Tunnels {
   void accept(Now now, std::uint64_t id, Path path, Outputs& out);
   void open(Tunnel& tunnel, Outputs& out);
   void close(NodeId node, Outputs& out);
+  void change_path(NodeId node);
   void address(const Tunnel& tunnel, peer::Tunnel& frame) const;
   peer::Tunnel& send_empty_frame(const Tunnel& tunnel);
 
@@ -97,10 +110,11 @@ class Tunnels {
   PeerOutbox& peers_;
   Owner& owner_;
   std::uint64_t last_id_;
-  std::map<NodeId, std::uint32_t> links_;  // with the peer's feature level
-  std::set<NodeId> refused_;               // by this node or by that one, since their last link
-  std::map<NodeId, Tunnel> tunnels_;       // by the other end
-  std::map<NodeId, Path> offers_;          // the shortest path to each node since the last beat
+  std::map<NodeId, Link> links_;
+  std::map<NodeId, Breaks> breaks_;   // of the last minute
+  std::set<NodeId> refused_;          // by this node or by that one, since their last link
+  std::map<NodeId, Tunnel> tunnels_;  // by the other end
+  std::map<NodeId, Path> offers_;     // the shortest path to each node since the last beat
   NodeId last_adviser_;
   std::size_t wanted_offset_ = 0;
 };

@@ -112,8 +112,23 @@ TEST(Tunnels, another_path_replaces_one_whose_relay_has_failed) {
   t.world.kill(first, false);
   t.world.run_for(seconds(10));
   EXPECT_NE(relay, first);
-  EXPECT_EQ(t.tunnels(1), 1U);
+  EXPECT_EQ(t.tunnels(1) + t.tunnels(2), 2U);
+}
+
+TEST(Tunnels, a_link_that_keeps_breaking_is_bypassed_until_it_lasts) {
+  Racks t(5);
+  t.world.is_dropped = [](std::size_t from, std::size_t to, const std::string&) { return from + to == 3; };
+  for (int breaks = 0; breaks < 4; ++breaks) {
+    t.world.cut(1, 2);
+    t.world.mend(1, 2);
+    t.world.run_for(seconds(2));
+  }
+  EXPECT_EQ(t.tunnels(1) + t.tunnels(2), 2U);
   EXPECT_TRUE(t.chats(1, 2));
+  t.world.is_dropped = nullptr;
+  t.world.run_for(seconds(5));
+  EXPECT_EQ(t.tunnels(1) + t.tunnels(2), 0U);
+  EXPECT_TRUE(t.chats(2, 1));
 }
 
 TEST(Tunnels, raft_and_clock_frames_never_use_a_tunnel) {

@@ -139,11 +139,11 @@ TEST_P(Repairs, a_receipt_survives_a_frozen_leader_of_the_sender) {
 }
 
 TEST_P(Repairs, the_gateway_repeats_an_ack_after_a_long_outage) {
-  world.kill(home);
-  world.kill(source);
+  const ShardId shard = shard_of(chat, world.shards());
+  world.mute(shard, true);
   read();
   world.run_for(seconds(120));
-  world.restart(home);
+  world.mute(shard, false);
   expect_repair(sender);
   EXPECT_EQ(world.received(reader, Body::kAcked).size(), 1U);
 }
