@@ -41,7 +41,7 @@ Readiness Node::Impl::readiness() const {
 void Node::Impl::close_isolated_sessions(Now now, Outputs& out) {
   const bool is_isolated = gateway_.sessions() > 0 && !ready() && !reaches_majority() && shards_led() == 0;
   if (!isolation_.has_lasted(now.mono, is_isolated) || CHASQUI_CANARY("isolated_node_keeps_sessions")) return;
-  CHASQUI_MARK("isolated_sessions_closed");
+  CHASQUI_MARK("isolation_lasted");
   out.push_back(Note{NoteKind::IsolatedSessionsClosed, {}, {}, gateway_.sessions(), 0});
   gateway_.close_all(std::string(no_majority_reason) + ": try another server", out);
 }

@@ -241,7 +241,7 @@ void Tunnels::accept(Now now, std::uint64_t id, Path path, Outputs& out) {
 }
 
 void Tunnels::open(Tunnel& tunnel, Outputs& out) {
-  CHASQUI_MARK("tunnel_opened");
+  CHASQUI_MARK("tunnel_established");
   tunnel.is_open = true;
   out.push_back(Note{NoteKind::TunnelOpened, {}, {}, tunnel.path.back().value(), tunnel.path.front().value()});
   change_path(tunnel.path.back());
