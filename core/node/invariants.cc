@@ -53,6 +53,10 @@ void Node::Impl::check_invariants(std::span<const ShardId> concerned) const {
   gateway_.check_invariants();
   router_.check_invariants();
   replay_.check_invariants(shards_);
+  neighbours_.check_invariants();
+  tunnels_.check_links();
+  holdings_.check_invariants();
+  map_changes_.check_invariants();
   leadership_.check_invariants();
   health_.check_invariants();
   stores_.check_invariants();

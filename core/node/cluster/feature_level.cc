@@ -195,6 +195,10 @@ bool FeatureLevel::runs_below(NodeId peer, std::uint32_t level) const {
 void FeatureLevel::check_invariants() const {
   CHASQUI_ASSERT(store_level_asked_ <= config_.level, "a store refuses no program that applies what this one does");
   CHASQUI_ASSERT(level_agreed_ <= store_level_, "all have agreed, this node among them");
+  CHASQUI_ASSERT(level_heard_ >= level_in_force_, "a shard's level proves an agreement");
+  CHASQUI_ASSERT(store_level_asked_ >= std::min(level_heard_, config_.level), "the store follows an agreed level");
+  CHASQUI_ASSERT(level_agreed_ >= std::min(store_level_, level_heard_), "an agreement takes effect at once");
+  CHASQUI_ASSERT(!lost_.contains(config_.node), "a node's own store always counts");
   CHASQUI_ASSERT(level_in_force_ <= config_.level, "a shard above what this program applies has stopped here");
 }
 

@@ -206,4 +206,28 @@ bool Holdings::ingested(Now now, StreamId stream, Outputs& out) {
   return true;
 }
 
+void Holdings::check_invariants() const {
+  for (const ShardId id : placement_.shards_at(config_.node)) {
+    CHASQUI_ASSERT(shards_.find(id) != nullptr || erased_.contains(id) || is_of_lost_store(id),
+                   "a shard that the map places here has a replica, once its predecessor is erased");
+  }
+  for (const Shard* shard : shards_.held()) {
+    CHASQUI_ASSERT(placement_.holds(config_.node, shard->id) || erased_.contains(shard->id),
+                   "a replica that the map has moved away is being erased");
+  }
+  std::size_t under_way = 0;
+  for (const auto& [id, erased] : erased_) {
+    const Shard& shard = shards_.at(id);
+    CHASQUI_ASSERT(shard.is_held == (erased.step < Step::Waits), "a replica is let go before its data is erased");
+    CHASQUI_ASSERT(erased.step != Step::Stopped || shard.has_stopped, "it stops before it is let go");
+    CHASQUI_ASSERT(erased.step < Step::Waits || (!shard.led() && shard.timer == MonoTime::never()),
+                   "nothing is due for a replica that was let go");
+    CHASQUI_ASSERT(erased.step < Step::LogGoes || !shard.machine.applied_index(), "its state is erased before its log");
+    under_way += erased.step > Step::Waits ? 1 : 0;
+  }
+  CHASQUI_ASSERT(under_way <= erased_at_once, "only a few replicas are erased at once");
+  for (const auto& [id, image] : unlisted_)
+    CHASQUI_ASSERT(!placement_.cells().contains(id), "a log is opened once the map lists its cell");
+}
+
 }  // namespace chasqui

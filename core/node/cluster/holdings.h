@@ -42,6 +42,7 @@ class Holdings {
   [[nodiscard]] bool is_busy() const { return !erased_.empty(); }
   // False: the stream is none of its own.
   [[nodiscard]] bool ingested(Now now, StreamId stream, Outputs& out);
+  void check_invariants() const;
 
  private:
   enum class Step : std::uint8_t { Runs, Stopped, Waits, StateGoes, LogGoes, RowGoes };

@@ -396,7 +396,10 @@ void Leadership::check_invariants() const {
   CHASQUI_ASSERT(clock_ahead_ms_.size() == reaches_.size(), "what a peer has said is forgotten as a whole");
   CHASQUI_ASSERT(disk_slow_until_ <= now_ + disk_slow_rest, "a disk that is quick again leads again");
   CHASQUI_ASSERT(is_alone() || reached() <= config_.members.size(), "nobody else is reached than the cluster's nodes");
+  for (const NodeId node : neighbours_.all())
+    CHASQUI_ASSERT(!is_reachable(node) || !neighbours_.is_missed(node), "a node with a link is not missed");
   for (const Shard* shard : shards_.held()) {
+    CHASQUI_ASSERT(shard->home_leader == placement_.replicas_of(shard->id).front(), "a shard's home follows the map");
     CHASQUI_ASSERT(shard->balance_wait <= balance_after_most, "a shard goes home within a minute");
     CHASQUI_ASSERT(!shard->given_at || *shard->given_at <= now_, "it was given away in the past");
     CHASQUI_ASSERT(shard->announced.node != config_.node, "a leader is deposed by another");

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/points.h"
 #include "core/meta/map_shard.h"
 #include "core/meta/wishes.h"
@@ -245,6 +246,13 @@ void MapChanges::send_away(Now now, Outputs& out) {
   for (const Wished& one : std::exchange(wished_, {})) {
     node_.refuse(now, one.asker, client::UNAVAILABLE, kept_elsewhere, out);
   }
+}
+
+void MapChanges::check_invariants() const {
+  CHASQUI_ASSERT(wished_.size() <= wished_max, "the pending changes are bounded");
+  if (shards_.led(placement_.shard_of_map()) != nullptr) return;
+  CHASQUI_ASSERT(wished_.empty(), "only the leader of the map's shard has pending changes");
+  CHASQUI_ASSERT(!is_at_rest_, "a new leader of the map's shard looks for moves");
 }
 
 }  // namespace chasqui

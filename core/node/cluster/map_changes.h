@@ -49,6 +49,7 @@ class MapChanges {
   void map_moved();  // what may move is to be looked at
   void propose(Now now, Shard& shard, Outputs& out);
   void follows(Now now, Outputs& out);  // in any shard
+  void check_invariants() const;
 
  private:
   struct Wished {

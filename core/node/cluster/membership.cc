@@ -116,6 +116,8 @@ bool Membership::is_known_to(Now now, const std::vector<ReplicaId>& voters, Repl
 
 void Membership::check_invariants(const Shard& shard) const {
   CHASQUI_ASSERT(node_of(shard.replica.self()) == config_.node, "a replica keeps the number of its node");
+  CHASQUI_ASSERT(shard.leading->settled_version != stores_.version() || placement_.unsettled_since(shard.id) == 0,
+                 "a leader goes on until the map shows that its move is over");
   CHASQUI_ASSERT(!shard.leading->files_at.contains(config_.node), "a leader asks others for their files");
 }
 

@@ -2,11 +2,17 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/base/levels.h"
 #include "core/meta/neighbours.h"
 #include "core/node.h"
 
 namespace chasqui {
+namespace {
+
+constexpr std::size_t checked_processes_max = 64;  // for the invariants that visit every node
+
+}  // namespace
 
 Neighbours::Neighbours(const NodeConfig& config, const meta::Placement& placement, bool is_new)
     : config_(config), placement_(placement), is_new_(is_new) {
@@ -77,11 +83,13 @@ MonoTime Neighbours::missed_since(NodeId node) const {
 }
 
 bool Neighbours::misses_no_majority() const {
-  if (!misses_no_majority_) {
-    misses_no_majority_ = missed_.empty() || placement_.is_majority([this](NodeId node) { return !is_missed(node); },
-                                                                    placement_.serving_region_of(config_.node));
-  }
+  if (!misses_no_majority_) misses_no_majority_ = counts_majority();
   return *misses_no_majority_;
+}
+
+bool Neighbours::counts_majority() const {
+  return missed_.empty() || placement_.is_majority([this](NodeId node) { return !is_missed(node); },
+                                                   placement_.serving_region_of(config_.node));
 }
 
 std::vector<NodeId> Neighbours::next_missed(std::size_t most) {
@@ -93,6 +101,20 @@ std::vector<NodeId> Neighbours::next_missed(std::size_t most) {
     nodes.push_back(last_tried_);
   }
   return nodes;
+}
+
+void Neighbours::check_invariants() const {
+  CHASQUI_ASSERT(near_.empty() == (!is_large_ || !placement_.is_member(config_.node)),
+                 "exactly the members of a large cluster have a set of near nodes");
+  CHASQUI_ASSERT(is_large_ || !meta::is_large(placement_.domains()) || config_.level < levels::few_links,
+                 "a cluster that has grown large is known to be large");
+  CHASQUI_ASSERT(!is_large_ || is_agreed_ || was_older_met_ || older_.empty(),
+                 "an older program is remembered until the level is agreed");
+  CHASQUI_ASSERT(!is_large_ || !is_agreed_ || !was_older_met_, "an agreed level ends the full mesh");
+  if (placement_.domains() > checked_processes_max) return;
+  for (const NodeId node : near_) CHASQUI_ASSERT(placement_.is_member(node), "a removed node is not near");
+  for (const auto& [node, since] : missed_) CHASQUI_ASSERT(placement_.is_member(node), "a removed node is not missed");
+  CHASQUI_ASSERT(!misses_no_majority_ || *misses_no_majority_ == counts_majority(), "the cached majority is current");
 }
 
 }  // namespace chasqui

@@ -52,8 +52,11 @@ class Neighbours {
   [[nodiscard]] bool misses_no_majority() const;
   // So many of the missed at most, each in its turn.
   [[nodiscard]] std::vector<NodeId> next_missed(std::size_t most);
+  void check_invariants() const;
 
  private:
+  [[nodiscard]] bool counts_majority() const;
+
   const NodeConfig& config_;
   const meta::Placement& placement_;
   bool is_large_ = false;
