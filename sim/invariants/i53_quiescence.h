@@ -1,9 +1,13 @@
 // I53. Once a cluster has healed and settled, a shard whose log does not grow stops sending Raft heartbeats.
 // A read needs a lease, so a shard is not idle while background jobs such as the retention sweep query it.
+// Nor is it idle while a replica copies it, which I34 bounds.
 // I22 checks that quiesced shards still fail over in time, and I16 that they serve no stale reads.
 #pragma once
 
 #include <map>
+#include <set>
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "sim/invariants/invariant.h"
 
@@ -21,8 +25,16 @@ class Quiescence : public Invariant {
   void see(Time at, const Fact& fact) override {
     if (fact.is<Settled>()) is_settled_ = true;
     if (const auto* query = fact.get_if<ApiQueryLeft>()) series_.erase(query->shard);
+    if (const auto* copy = fact.get_if<ReplicaInstalls>()) {
+      copies_.erase({copy->shard, copy->node});
+      if (copy->on) copies_.emplace(copy->shard, copy->node);
+    } else if (const auto* crashed = fact.get_if<NodeCrashed>()) {
+      std::erase_if(copies_, [crashed](const auto& one) { return one.second == crashed->node; });
+    }
     const auto* heartbeat = fact.get_if<HeartbeatLeft>();
     if (heartbeat == nullptr || !is_settled_) return;
+    const auto copy = copies_.lower_bound({heartbeat->shard, 0});
+    if (copy != copies_.end() && copy->first == heartbeat->shard) return;
     Series& series = series_[heartbeat->shard];
     if (heartbeat->last > series.last || at - series.latest >= pause_min) series = {heartbeat->last, at, at};
     series.latest = at;
@@ -41,6 +53,7 @@ class Quiescence : public Invariant {
 
   bool is_settled_ = false;
   std::map<ShardId, Series> series_;
+  std::set<std::pair<ShardId, std::uint32_t>> copies_;  // with the node that receives each
 };
 
 }  // namespace chasqui::sim

@@ -37,6 +37,7 @@ void Progress::see(Time at, const Fact& fact) {
   } else if (const auto* measured = fact.get_if<NodeMeasured>()) {
     check_readiness(at, *measured);
   } else {
+    if (const auto* copy = fact.get_if<ReplicaInstalls>(); copy != nullptr && copy->on) copying_.insert(copy->node);
     rule_.see(at, fact);
     see_session(at, fact);
     see_call(at, fact);
@@ -115,7 +116,9 @@ void Progress::end(Time at, const RequestKey& key, client::Code code, std::strin
 
 void Progress::check_readiness(Time at, const NodeMeasured& node) {
   const bool must_serve = rule_.applies(at, node.node, {});
-  if (!must_serve || !node.readiness.lacks_leaders) unready_since_.erase(node.node);
+  if (!node.readiness.lacks_leaders) copying_.erase(node.node);
+  // A restarted node serves at once, but is ready only when it has caught up. A copy is throttled, and I34 bounds it.
+  if (!must_serve || !node.readiness.lacks_leaders || copying_.contains(node.node)) unready_since_.erase(node.node);
   if (must_serve) {
     check(node.readiness.accepts_sessions(), at,
           [&] { return absl::StrCat("node ", node.node, " refuses new sessions, although it can reach every shard"); });

@@ -110,7 +110,8 @@ void Nodes::carry_out(VirtualNode& node, LogAppend& append) {
   taps_[node.index].append_out(append, wall_at_start_ms + now() / millisecond, facts);
   see_all(facts);
   world_.cluster_tap.append_out(node, append);
-  if (append.retained && node.node->standing(append.shard).level < levels::retained_logs) see(RetentionLimited{});
+  const bool compacts = append.retained || append.snapshot;  // Only the next write reports what a compaction drops.
+  if (compacts && node.node->standing(append.shard).level < levels::retained_logs) see(RetentionLimited{});
   world_.archives.retain(node, append);
   const AppendId id = append.id;
   if (options_.on_cause) node.append_causes[id] = course_.event();
