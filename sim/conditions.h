@@ -17,7 +17,8 @@ struct Conditions {
   Time stall = 0;  // before a node handles an input
   // By node. Its round trips can exceed the election timeout, so no majority may depend on it.
   std::vector<bool> is_distant;
-  bool is_slowed = false;  // A fault, and not only the plan's hardware, causes one of the delays.
+  bool is_slowed = false;          // A fault, and not only the plan's hardware, causes one of the delays.
+  bool has_absent_member = false;  // A member of the cluster does not work.
   bool has_old_program = false;
   std::string_view exception = {};  // why nothing can be required now; empty: there is no such reason
 

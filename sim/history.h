@@ -24,6 +24,10 @@
 #include "sim/model/logged.h"
 #include "sim/slowness.h"
 
+namespace chasqui::peer {
+class PeerFrame;
+}  // namespace chasqui::peer
+
 namespace chasqui::sim {
 
 // ------------------------------------------------------------------------------------------------------------- D facts
@@ -315,6 +319,8 @@ struct NodeMeasured {  // what it holds now
   std::uint64_t memory_bytes = 0;
   Readiness readiness = {};
   std::size_t shards_led = 0;
+  const NodePerformance* performance = nullptr;  // valid while the fact is checked; may be null
+  Slowness slowness = {};                        // that is injected now
 };
 struct SessionLags {  // Its client does not keep up, so the node holds its pushes back; or that is over.
   std::uint32_t node = 0;
@@ -480,6 +486,31 @@ struct LeadChanged {  // it serves the shard from now on, or does not any more
   ShardId shard;
   RaftTerm term;
   bool leads = false;
+};
+struct LinkReported {  // The node handles the news that its link to a peer is up or down.
+  std::uint32_t node = 0;
+  std::uint32_t peer = 0;
+  bool is_up = false;
+};
+struct TunnelChanged {
+  std::uint32_t node = 0;
+  std::uint32_t peer = 0;
+  bool is_open = false;
+};
+struct DrainBegan {  // The node handles the order to stop.
+  std::uint32_t node = 0;
+};
+struct HandoverBegan {  // A leader tells a replica to start an election.
+  std::uint32_t node = 0;
+  std::uint32_t to = 0;
+  ShardId shard;
+};
+struct ControlFrameSent {  // a frame that manages the cluster, and carries no user's data
+  std::uint32_t node = 0;
+  std::uint32_t to = 0;
+  const peer::PeerFrame* frame = nullptr;  // valid while the fact is checked
+  std::uint32_t level = 0;                 // of the sender's program
+  std::uint32_t store_level = 0;           // below which its store refuses programs
 };
 struct PeersLinked {};  // two processes, anew: what was on its way between them may be lost
 
@@ -847,7 +878,8 @@ using FactKinds = FlatVariant<
     InvalidPayloadSent, BlobRowMissing, ApiSent, ApiRequested, ApiResponded, WebhookCalled, ShardRowsFound,
     PushServiceCalled, ChatObserved, HeartbeatLeft, ApiQueryLeft, RecoveryChecked, RunContinued, SessionObserved,
     GrantsRetried, CallObserved, OutboxObserved, SettingRequested, SettingsHeld, ScenarioEnded, ServerFaultBegan,
-    ClockFrozen, ConditionsChanged, ClockResumed, SessionLags, UploadBegan, UploadEnded>;
+    ClockFrozen, ConditionsChanged, ClockResumed, SessionLags, UploadBegan, UploadEnded, LinkReported, TunnelChanged,
+    DrainBegan, HandoverBegan, ControlFrameSent>;
 
 // Copying, moving and destroying a fact need code for every kind, so only history.cc compiles them.
 struct Fact : FactKinds {

@@ -75,6 +75,8 @@
 #include "sim/invariants/i72_slow_nodes.h"
 #include "sim/invariants/i73_unsent.h"
 #include "sim/invariants/i74_catch_up.h"
+#include "sim/invariants/i75_control_traffic.h"
+#include "sim/invariants/i76_measurements.h"
 
 namespace chasqui::sim {
 
@@ -186,10 +188,13 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<Specification>());
   auto progress = std::make_unique<Progress>(model_, limits, shards, shape);
   progress_ = &progress->counts();
+  ProgressRule& rule = progress->rule();
   invariants_.push_back(std::move(progress));
   invariants_.push_back(std::make_unique<SlowNodes>(shape));
   invariants_.push_back(std::make_unique<UnsentMessages>());
   invariants_.push_back(std::make_unique<CatchUp>(limits, shape));
+  if (cluster) invariants_.push_back(std::make_unique<ControlTraffic>(rule));
+  if (cluster) invariants_.push_back(std::make_unique<Measurements>(rule));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

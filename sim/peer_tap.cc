@@ -7,24 +7,46 @@ namespace {
 
 constexpr std::size_t asked_most = 2'000;  // the newest: ids grow
 
+std::uint32_t index_of(std::uint64_t node) {
+  return static_cast<std::uint32_t>(node - 1);
+}
+
+bool is_control_frame(const peer::PeerFrame& frame) {
+  return frame.has_clock() || frame.has_leads() || frame.has_leader_news() || frame.has_leaders_sought() ||
+         frame.has_levels() || frame.has_cluster_map() || frame.has_tunnel() || frame.has_tunnel_paths() ||
+         std::ranges::any_of(frame.asks().asks(), &peer::Ask::has_map_wish);
+}
+
 }  // namespace
 
-void PeerTap::frame_out(const std::string& bytes, std::vector<Fact>& facts) {
-  if (!frame_.ParseFromString(bytes)) {
+void PeerTap::frame_out(const VirtualNode& sender, const PeerSend& send, std::vector<Fact>& facts) {
+  // A frame in a tunnel counts once, at its sender.
+  const auto carries_own_frame = [this] {
+    return !frame_.tunnel().frame().empty() && index_of(frame_.tunnel().path(0)) == node_;
+  };
+  if (!frame_.ParseFromString(send.bytes) ||
+      (carries_own_frame() && !carried_.ParseFromString(frame_.tunnel().frame()))) {
     facts.push_back(ContractBroken{node_, "it sent a peer bytes that are no PeerFrame"});
     return;
   }
-  // A frame in a tunnel counts once, at its sender.
-  if (const peer::Tunnel& tunnel = frame_.tunnel(); !tunnel.frame().empty() && tunnel.path(0) == node_ + 1)
-    return frame_out(std::string(tunnel.frame()), facts);
-  for (const peer::RaftMessage& one : frame_.raft().messages()) message(one, facts);
-  if (frame_.has_registration()) {
-    std::uint64_t& round = registered_[frame_.registration().shard()];
-    const bool is_anew = round != frame_.registration().round();
-    round = frame_.registration().round();
-    if (is_anew) facts.push_back(SessionsRegistered{node_, ShardId(frame_.registration().shard())});
+  read({node_, index_of(send.to.value()), &frame_, sender.level, sender.store_level}, facts);
+  if (!carries_own_frame()) return;
+  if (carried_.has_raft() || carried_.has_clock() || carried_.has_snapshot_chunk())
+    facts.push_back(ContractBroken{node_, "it sent a Raft, Clock or snapshot frame through a tunnel"});
+  read({node_, index_of(*frame_.tunnel().path().rbegin()), &carried_, sender.level, sender.store_level}, facts);
+}
+
+void PeerTap::read(ControlFrameSent sent, std::vector<Fact>& facts) {
+  const peer::PeerFrame& frame = *sent.frame;
+  if (is_control_frame(frame)) facts.push_back(sent);
+  for (const peer::RaftMessage& one : frame.raft().messages()) message(one, facts);
+  if (frame.has_registration()) {
+    std::uint64_t& round = registered_[frame.registration().shard()];
+    const bool is_anew = round != frame.registration().round();
+    round = frame.registration().round();
+    if (is_anew) facts.push_back(SessionsRegistered{node_, ShardId(frame.registration().shard())});
   }
-  for (const peer::Ask& ask : frame_.asks().asks()) {
+  for (const peer::Ask& ask : frame.asks().asks()) {
     if (ask.id() == 0) continue;
     if (reports_heartbeats_ && ask.has_api()) facts.push_back(ApiQueryLeft{node_, ShardId(ask.shard())});
     const std::uint64_t times = ++asked_[ask.id()];
@@ -69,6 +91,8 @@ void PeerTap::message(const peer::RaftMessage& message, std::vector<Fact>& facts
     const bool is_replaced = entry != nullptr && !log_.holds(shard, last, entry->term);
     if (is_replaced) durable_last = std::min(durable_last, RaftIndex(last.value() - 1));
     facts.push_back(ResultLeft{node_, shard, term, last, durable.term, durable_last});
+  } else if (message.has_timeout_now()) {
+    facts.push_back(HandoverBegan{node_, index_of(node_of(ReplicaId(message.to())).value()), shard});
   } else if (message.has_vote() && !message.vote().pre_vote()) {
     facts.push_back(
         VoteLeft{node_, ReplicaId(message.from()), shard, term, ReplicaId(message.from()), durable.term, durable.vote});

@@ -119,7 +119,7 @@ constexpr Canary all_canaries[] = {
      {},
      "",
      true},
-    {115, "lead_wanders", "while a node is away the others hand shards to each other for nothing", {}, "cluster", true},
+    {115, "lead_wanders", "while a node is away the others hand shards to each other for nothing", {75}, "lasting"},
     {116,
      "tells_on_their_way_lost",
      "what is still under way to a gateway has it register all anew",
@@ -602,6 +602,7 @@ constexpr Canary all_canaries[] = {
      "each new connection of a link that carries nothing closes its tunnel",
      {71},
      "lasting"},
+    {964, "round_trips_not_measured", "a node reports no round trip to its peers", {76}, "cluster"},
     {360, "leaver_not_flagged", "existing conversations do not notice a suspension or a deletion", {60}, ""},
     {362, "retry_not_replayed", "a retry with an Idempotency-Key fails once its recipient is deleted", {60}, ""},
 };

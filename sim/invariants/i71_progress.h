@@ -31,6 +31,7 @@ class Progress : public Invariant {
   void see(Time at, const Fact& fact) override;
   [[nodiscard]] bool needed() const override { return false; }  // A campaign requires it instead (ProgressShare).
   [[nodiscard]] bool tapped() const override { return true; }
+  [[nodiscard]] ProgressRule& rule() { return rule_; }
   [[nodiscard]] const ProgressCounts& counts() const { return counts_; }
 
  private:

@@ -34,7 +34,7 @@ void ProgressRule::see_fault(Time at, const Fact& fact) {
       shard.copying.erase(started->node);
     }
     change(at);
-  } else if (fact.is<NodeCrashed>() || fact.is<TellsLost>()) {
+  } else if (fact.is<NodeCrashed>() || fact.is<Healed>() || fact.is<TellsLost>()) {
     change(at);
   }
 }

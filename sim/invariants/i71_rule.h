@@ -45,6 +45,9 @@ class ProgressRule {
   [[nodiscard]] bool is_feed_saturated(Time since, ShardId shard) const;
   [[nodiscard]] bool has_fault() const;
   [[nodiscard]] bool has_old_program() const { return conditions_.has_old_program; }
+  [[nodiscard]] bool has_cuts() const { return !cuts_.empty(); }
+  [[nodiscard]] const Conditions& conditions() const { return conditions_; }
+  [[nodiscard]] const ClusterShape& shape() const { return shape_; }
   // Whether the node runs, and has had no link to another process since `since`.
   [[nodiscard]] bool is_isolated(Time since, std::uint32_t node) const;
 

@@ -177,6 +177,8 @@ void ClusterTap::note_out(VirtualNode& node, const Note& note) {
   }
   if (note.kind == NoteKind::LogOverBudget && plan_.knobs.disk_kb != 0) return see(RetentionLimited{true});
   if (note.kind == NoteKind::NodeDegraded) return see(DegradationNamed{node.index, static_cast<NodeResource>(note.a)});
+  if (note.kind == NoteKind::TunnelOpened || note.kind == NoteKind::TunnelClosed)
+    return see(TunnelChanged{node.index, static_cast<std::uint32_t>(note.a - 1), note.kind == NoteKind::TunnelOpened});
   if (note.kind == NoteKind::ReplicaMade) return see(ReplicaMade{node.index, note.shard});
   if (note.kind == NoteKind::ReplicaDiffers) return see(ReplicaStopped{node.index, note.shard});
   if (note.kind != NoteKind::ShardLeads && note.kind != NoteKind::ShardFollows) return;
@@ -194,7 +196,7 @@ void ClusterTap::note_out(VirtualNode& node, const Note& note) {
 
 void ClusterTap::frame_out(VirtualNode& node, const PeerSend& send) {
   std::vector<Fact> facts;
-  peers_[node.index].frame_out(send.bytes, facts);
+  peers_[node.index].frame_out(node, send, facts);
   see_all(facts);
 }
 

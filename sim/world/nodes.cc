@@ -221,6 +221,11 @@ void Nodes::step(VirtualNode& node, Input input) {
     facts.push_back(AppendDurable{node.index, appended->id});
     taps_[node.index].durable(appended->id, facts);
   }
+  if (const auto* linked = std::get_if<PeerReachable>(&input))
+    facts.push_back(LinkReported{node.index, static_cast<std::uint32_t>(linked->node.value() - 1), true});
+  if (const auto* unlinked = std::get_if<PeerUnreachable>(&input))
+    facts.push_back(LinkReported{node.index, static_cast<std::uint32_t>(unlinked->node.value() - 1), false});
+  if (std::holds_alternative<Drain>(input)) facts.push_back(DrainBegan{node.index});
   see_all(facts);
 
   const Now its_now = node.now(now());
@@ -270,8 +275,9 @@ void Nodes::save_clock(VirtualNode& node) const {
 // Once a second at most: it looks at everything that the node holds.
 void Nodes::measure(VirtualNode& node) {
   node.measured_at = now();
+  const NodePerformance performance = node.node->performance();
   see(NodeMeasured{node.index, node.node->sizes(), node.node->memory_bytes(), node.node->readiness(),
-                   node.node->shards_led()});
+                   node.node->shards_led(), &performance, node.slowness});
 }
 
 void Nodes::set_wake(VirtualNode& node) {

@@ -23,6 +23,8 @@ void Survey::sample() {
   conditions.is_distant.resize(plan_.nodes);
   for (const auto& node : world_.nodes) {
     conditions.works.push_back(works(*node));
+    const bool is_member = !plan_.is_cluster() || world_.operators.is_member(node->index);
+    conditions.has_absent_member = conditions.has_absent_member || (is_member && !conditions.works.back());
     if (!node->up()) continue;
     if (conditions.works.back()) add_delays(*node, conditions);
     conditions.has_old_program = conditions.has_old_program || node->level < levels::newest;
