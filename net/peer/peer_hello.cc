@@ -46,6 +46,8 @@ std::string hello_frame(const PeerIdentity& self, ProcessId to, peer::StoreGener
   if (!yours.stores().empty()) {
     *hello.mutable_yours() = std::move(yours);
   }
+  constexpr std::size_t padded_bytes = 9'216;
+  hello.mutable_padding()->resize(padded_bytes - std::min(padded_bytes, frame.ByteSizeLong()));
   return frame.SerializeAsString();
 }
 

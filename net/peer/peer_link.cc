@@ -245,7 +245,9 @@ void PeerLink::look() {
 absl::Status PeerLink::check(MonoTime now) {
   if (state_ == State::Finishing || !is_confirmed_) {
     return now - begun_ < times_.hello ? absl::OkStatus()
-                                       : absl::UnavailableError("timed out waiting for the peer's hello");
+                                       : absl::UnavailableError(
+                                             "timed out waiting for the peer's hello, which is 9 KB long: check that "
+                                             "the peer runs, and the MTU of the network");
   }
   const MonoTime heard = stream_.heard();
   if (asked_ != MonoTime::never() && asked_ >= heard) {

@@ -34,12 +34,13 @@ void add_link_warnings(const NodeReports& reports, StatusWarnings& warnings) {
     }
   }
   for (const auto& [one, other] : cuts) {
-    warnings.push_back({"link_down",
-                        "",
-                        {one, other},
-                        absl::StrCat("Nodes ", one, " and ", other,
-                                     " are running, but cannot reach each other. Check the network and the firewall "
-                                     "between them, and search their logs for \"cannot be reached\" and \"peer\".")});
+    warnings.push_back(
+        {"link_down",
+         "",
+         {one, other},
+         absl::StrCat("Nodes ", one, " and ", other,
+                      " are running, but cannot reach each other. Check the network, its MTU and the firewall "
+                      "between them, and search their logs for \"cannot be reached\" and \"peer\".")});
   }
 }
 

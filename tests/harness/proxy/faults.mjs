@@ -6,15 +6,25 @@
  * @property {number} jitterMs The maximum of a random extra delay.
  * @property {number} lossPerMille The share of chunks that are lost, and therefore arrive 200 ms late.
  * @property {number} bytesPerS The bandwidth of each connection, or 0 for no limit.
+ * @property {number} stallsAboveBytes A larger chunk stalls its connection, as if the MTU were wrong. 0 means no limit.
  * @property {boolean} isHeld Nothing is delivered, and neither end is notified.
  * @property {boolean} connectsLate The proxy connects to the target only when the client's first bytes are due.
  *   Otherwise it connects after `delayMs`, even if the client is silent. This applies only to the direction "up".
  */
 
 /** @type {Readonly<Faults>} */
-export const noFaults = { delayMs: 0, jitterMs: 0, lossPerMille: 0, bytesPerS: 0, isHeld: false, connectsLate: false };
+export const noFaults = {
+  delayMs: 0,
+  jitterMs: 0,
+  lossPerMille: 0,
+  bytesPerS: 0,
+  stallsAboveBytes: 0,
+  isHeld: false,
+  connectsLate: false,
+};
 
 const retransmissionMs = 200; // TCP's minimum retransmission timeout on Linux
+const stallMs = 3_600_000;
 
 /**
  * Adds the missing members to `faults`. Throws if a member is unknown or invalid.
@@ -46,6 +56,7 @@ export function dueTimeMs(faults, random, { nowMs, previousDueMs, sizeBytes }) {
   let dueMs = nowMs + faults.delayMs;
   if (faults.jitterMs > 0) dueMs += random() * faults.jitterMs;
   if (faults.lossPerMille > 0 && random() * 1000 < faults.lossPerMille) dueMs += retransmissionMs;
+  if (faults.stallsAboveBytes > 0 && sizeBytes > faults.stallsAboveBytes) dueMs += stallMs;
   const transmissionMs = faults.bytesPerS > 0 ? (sizeBytes * 1000) / faults.bytesPerS : 0;
   return Math.max(dueMs, previousDueMs) + transmissionMs;
 }
