@@ -269,9 +269,10 @@ class Doctor {
     const ProbeResult result =
         probe({"/v1/uploads/probe", {"Content-Type: application/offset+octet-stream"}, 16 << 20});
     if (result.status == 204) return {"A request body of 16 MiB reaches the server."};
-    return {absl::StrCat("A request body of 16 MiB failed: ", probe_outcome(result), "."),
-            absl::StrCat("Remove the proxy's body size limit (nginx: client_max_body_size 0).",
-                         result.status == 0 ? " On a slow connection, raise --timeout." : "")};
+    const std::string failure = absl::StrCat("A request body of 16 MiB failed: ", probe_outcome(result), ".");
+    if (result.status == 503) return {failure, "Wait until the server is ready."};
+    return {failure, absl::StrCat("Remove the proxy's body size limit (nginx: client_max_body_size 0).",
+                                  result.status == 0 ? " On a slow connection, raise --timeout." : "")};
   }
 
   [[nodiscard]] Diagnosis forwarded_address(const ProbeResult& result) const {

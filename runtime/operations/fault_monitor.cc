@@ -88,11 +88,20 @@ StatusWarning clock_warning(std::uint64_t node) {
                        "as described in docs/operating/durability.md.")};
 }
 
+StatusWarning damage_warning(std::uint64_t node) {
+  return {"store_damaged",
+          "",
+          {node},
+          absl::StrCat("The store of node ", node,
+                       " is damaged. Start all nodes, so that it can be rebuilt from the others, and check its disk.")};
+}
+
 }  // namespace
 
 struct FaultMonitor::Findings {
   std::vector<std::vector<ShardId>> shards_led;  // by core node
   bool is_clock_unconfirmed = false;
+  bool is_store_damaged = false;
   std::map<UserId, LimitId> floods;
   ReportedFaults::Disk disk = ReportedFaults::HAS_SPACE;
   std::set<UserId> stuck_webhooks;
@@ -111,6 +120,7 @@ void FaultMonitor::look() {
     }
     const NodeWatch watch = reactor.watch();
     findings->is_clock_unconfirmed |= !watch.permit.is_clock_confirmed;
+    findings->is_store_damaged |= watch.is_store_damaged;
     findings->copies.insert(findings->copies.end(), watch.copies.begin(), watch.copies.end());
     for (const FloodMeter::Flood& flood : reactor.flood_meter().floods(mono_now())) findings->floods.insert(flood);
   };
@@ -137,6 +147,7 @@ void FaultMonitor::read_stores(Findings& findings) const {
 void FaultMonitor::publish(const Findings& findings) {
   ReportedFaults current;
   current.set_disk(findings.disk);
+  current.set_is_store_damaged(findings.is_store_damaged);
   // It takes two looks, because after any downtime the clock is unconfirmed until the peers have connected.
   current.set_is_clock_unconfirmed(was_clock_unconfirmed_ && findings.is_clock_unconfirmed);
   was_clock_unconfirmed_ = findings.is_clock_unconfirmed;
@@ -172,6 +183,7 @@ void add_fault_warnings(const NodeReports& reports, ProcessId self, StatusWarnin
     const std::uint64_t node = process.value();
     if (faults.disk() != ReportedFaults::HAS_SPACE) warnings.push_back(disk_warning(node, faults.disk()));
     if (faults.is_clock_unconfirmed() && process != self) warnings.push_back(clock_warning(node));
+    if (faults.is_store_damaged() && process != self) warnings.push_back(damage_warning(node));
     for (const std::uint64_t bot : faults.stuck_webhooks()) nodes_by_bot[bot].push_back(node);
     for (const ReportedFaults::Flood& flood : faults.floods()) {
       nodes_by_user[flood.user()].push_back(node);

@@ -141,6 +141,44 @@ def dependency_link_keeps_breaking(deploy: Deploy) -> None:
         site.expect_recovery(3)
 
 
+@scenario
+def dependency_link_drops_large_packets(deploy: Deploy) -> None:
+    with deploy(3) as site, contextlib.ExitStack() as stack:
+        proxies = {node: stack.enter_context(Proxy(site.peer_address(node))) for node in site.nodes}
+
+        def peer_entry(node: int, peer: int) -> str:
+            address = proxies[peer].address if node != peer and 1 in (node, peer) else site.peer_address(peer)
+            return f'{{node = {peer}, address = "{address}"}}'
+
+        def balancer_check() -> int:
+            return fetch(f"{site.host}:7401", "GET", "/readyz/node")[0]
+
+        site._peer_entry = peer_entry
+        site.start_and_register()
+        for proxy in proxies.values():
+            proxy.set_faults(stallsAboveBytes=1_400)
+            proxy.reset()
+        wait_for("node 1 turns clients away", lambda: balancer_check() == 503)
+        connections = site.log(1).count("is connected")
+        site.user(2, "send", "ana", "x" * 3_000)
+        site.expect_report(1, "majority", "Node 1 cannot serve every conversation")
+        assert (balancer_check(), site.log(1).count("is connected")) == (503, connections)
+
+        for proxy in proxies.values():
+            proxy.set_faults()
+        wait_for("node 1 serves again", lambda: balancer_check() == 200)
+
+
+@scenario
+def dependency_wal_of_another_node_is_missed(deploy: Deploy) -> None:
+    with deploy(3) as site:
+        site.start_and_register()
+        site.stop(2)  # Otherwise node 3 would be rebuilt at once.
+        for wal in site.data(3).rglob("*.log"):
+            wal.unlink()
+        wait_for("node 1 warns", lambda: "The store of node 3 is damaged" in site.cluster(1, "status", code=None).stderr, seconds=60)
+
+
 @contextlib.contextmanager
 def provider(host: str) -> Iterator[None]:
     """Serves only the discovery document."""
