@@ -333,7 +333,7 @@ void Node::Impl::input(Now, BlobsHere& in, Outputs&) {
 void Node::Impl::input(Now now, ReplaceStoresCall& in, Outputs& out) {
   log::Command command;
   for (const NodeStore& one : in.stores) {
-    feature_level_.store_is_lost(one.node);
+    if (!stores_.is_named(one)) feature_level_.store_is_lost(one.node);
     log::NodeStore& named = *command.mutable_replace_stores()->add_stores();
     named.set_node(one.node.value());
     named.set_store(one.store);

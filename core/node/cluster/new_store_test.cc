@@ -37,6 +37,21 @@ TEST(NewStore, who_lost_its_store_is_refused_until_an_operator_says_so) {
   EXPECT_EQ(t.accepted(phone) + t.accepted(other), t.sent);
 }
 
+TEST(NewStore, a_repeated_replacement_does_not_exclude_the_node_from_the_next_upgrade) {
+  Town t;
+  t.world.lose_store(2);
+  t.world.restart(2);
+  ASSERT_EQ(t.world.say_replaced(3, 2).code, 0U);
+  t.world.run_for(seconds(20));
+  ASSERT_EQ(t.world.say_replaced(3, 2).code, 0U);
+  t.world.is_dropped = [](std::size_t, std::size_t, const std::string& bytes) {
+    peer::PeerFrame frame;
+    EXPECT_TRUE(frame.ParseFromString(bytes) && frame.clock().lost().empty());
+    return false;
+  };
+  t.world.run_for(seconds(2));
+}
+
 TEST(NewStore, who_is_put_back_from_an_old_image_hears_from_a_leader_that_it_has_forgotten) {
   Town t;
   const std::size_t leader = t.world.leader_of(t.shard);

@@ -36,6 +36,12 @@ ReplicaId NodeStores::replica_of(ShardId shard, NodeId node) const {
   return replica_at(node, std::max(*placed, stored == since_.end() ? 0 : stored->second));
 }
 
+bool NodeStores::is_named(const NodeStore& store) const {
+  return std::ranges::any_of(map().stores(), [&](const state::ReplacedStore& named) {
+    return NodeId(named.node()) == store.node && named.store() == store.store;
+  });
+}
+
 void NodeStores::put_in_force(meta::SharedMap kept) {
   map_ = std::move(kept);
   since_.clear();

@@ -37,6 +37,7 @@ class NodeStores {
   [[nodiscard]] bool stands(ShardId shard, ReplicaId replica) const {
     return replica_of(shard, node_of(replica)) == replica;
   }
+  [[nodiscard]] bool is_named(const NodeStore& store) const;  // by the map, as the replacement of a lost one
   [[nodiscard]] std::uint64_t version() const { return map().version(); }  // 0: nothing has ever changed
   // Of the newest map that was heard of. Other nodes of the process must hear of it before it is kept.
   [[nodiscard]] std::uint64_t newest_version() const { return newest().map.version(); }
