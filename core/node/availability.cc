@@ -1,5 +1,6 @@
 // Decides whether the node is ready for clients, when it closes their sessions, and which nodes it needs tunnels to.
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <vector>
 
@@ -23,11 +24,12 @@ void Node::route(PeerSend& send) const {
 }
 
 bool Node::Impl::reaches_majority() const {
-  if (leadership_.reaches_majority()) return true;
-  // A few nodes may hold the majorities of all shards. Without any link, the known leaders may be outdated.
-  const auto is_linked = [this](NodeId node) { return leadership_.is_reachable(node); };
-  if (router_.all_led() && std::ranges::any_of(neighbours_.all(), is_linked)) return true;
-  return !tunnels_.is_empty() && leadership_.reaches_majority([this](NodeId node) { return tunnels_.is_open(node); });
+  const bool has_unstable_link = tunnels_.has_unstable_link();  // It may carry nothing.
+  if (!has_unstable_link && leadership_.reaches_majority()) return true;
+  // A few nodes may hold the majorities of all shards. Without any path, the known leaders may be outdated.
+  if (router_.all_led() && tunnels_.has_link_or_tunnel()) return true;
+  if (tunnels_.is_empty() && !has_unstable_link) return false;
+  return leadership_.reaches_majority([this](NodeId node) { return tunnels_.has_path(node); });
 }
 
 Readiness Node::Impl::readiness() const {
@@ -55,7 +57,12 @@ std::vector<NodeId> Node::Impl::nodes_to_tunnel_to(Now now) const {
     nodes = neighbours_.all();
   } else {
     for (std::uint32_t id = 0; id < router_.shard_end(); ++id) {
-      if (!router_.of(ShardId(id)).leader) nodes.push_back(router_.last_leader(ShardId(id)));
+      const ShardId shard(id);
+      if (router_.of(shard).leader) continue;
+      nodes.push_back(router_.last_leader(shard));
+      // The news of a successor may not reach this node either.
+      if (placement_.cells().contains(shard))
+        std::ranges::copy(placement_.replicas_of(shard), std::back_inserter(nodes));
     }
     std::ranges::sort(nodes);
     nodes.erase(std::ranges::unique(nodes).begin(), nodes.end());

@@ -213,6 +213,15 @@ Duration HealthMonitor::sync_time(NodeId node) const {
   return DelayWindow::from_us(peer == peers_.end() ? 0 : peer->second.health.last_sync_us());
 }
 
+Duration HealthMonitor::fastest_peer_sync() const {
+  Duration fastest;
+  for (const auto& [node, peer] : peers_) {
+    const Duration sync = DelayWindow::from_us(peer.health.last_sync_us());
+    if (peer.is_remote && sync.ns > 0 && (fastest.ns == 0 || sync < fastest)) fastest = sync;
+  }
+  return fastest;
+}
+
 // This takes longer than the degradation of a node whose links are all slow, which is reported instead.
 bool HealthMonitor::is_slow_link(const Peer& peer, Duration usual) const {
   std::int64_t limit_ns = Degradation::slow_factor * usual.ns + noticeable_round_trip.ns;

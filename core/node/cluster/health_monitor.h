@@ -41,6 +41,7 @@ class HealthMonitor {
   // `node` is this node or a neighbour.
   [[nodiscard]] Willingness willingness(NodeId node, ShardId shard) const;
   [[nodiscard]] Duration sync_time(NodeId node) const;  // lately; zero if it is unknown
+  [[nodiscard]] Duration fastest_peer_sync() const;     // likewise
   [[nodiscard]] bool is_slow() const { return own_.is_slow(); }
   void report(NodePerformance& performance) const;
   void check_invariants() const;

@@ -35,6 +35,7 @@ constexpr Duration cut_before_transfer = seconds(3);
 constexpr Duration missed_for = seconds(12);
 constexpr Duration reachable_before_missed = seconds(8);
 constexpr std::size_t knocks_without_majority = 64;  // each second; else one
+constexpr std::size_t relays_tried_max = 8;          // each second
 // design_reference.md, Leaders: what a leader's disk keeps waiting, all who send to its shards wait for.
 constexpr Duration disk_slow_after = seconds(2);
 constexpr Duration disk_slow_rest = seconds(10);  // and it leads again when it has been quick for so long
@@ -84,16 +85,18 @@ bool Leadership::reaches_own_shards(const std::function<bool(NodeId)>& is_reache
   return 2 * std::ranges::count_if(shards_.held(), has_majority) >= std::ssize(shards_.held());
 }
 
-bool Leadership::reaches_majority(const HasTunnel& has_tunnel) const {
+bool Leadership::reaches_majority(const HasPath& has_path) const {
   if (placement_.is_mapped() && !placement_.is_member(config_.node)) return false;
-  if (!neighbours_.are_few() && reached() >= config_.members.size()) return true;
+  if (!has_path && !neighbours_.are_few() && reached() >= config_.members.size()) return true;
   const auto is_reached = [&](NodeId node) {
-    return node == config_.node || is_reachable(node) || (has_tunnel && has_tunnel(node));
+    return node == config_.node || (has_path ? has_path(node) : is_reachable(node));
   };
   const std::uint32_t region = placement_.serving_region_of(config_.node);
   if (!neighbours_.are_few()) return placement_.is_majority(is_reached, region);
-  const auto may_be_reached = [&](NodeId node) { return !neighbours_.is_missed(node) || has_tunnel(node); };
-  return (has_tunnel ? placement_.is_majority(may_be_reached, region) : neighbours_.misses_no_majority()) &&
+  const auto may_be_reached = [&](NodeId node) {
+    return is_reached(node) || (!is_reachable(node) && !neighbours_.is_missed(node));
+  };
+  return (has_path ? placement_.is_majority(may_be_reached, region) : neighbours_.misses_no_majority()) &&
          reaches_own_shards(is_reached);
 }
 
@@ -119,18 +122,22 @@ void Leadership::told(Now now, NodeId from, const peer::Clock& clock, Outputs& o
 
 // One that replays its log is given no leadership: it could not act on it.
 void Leadership::tell_clock(Now now, NodeId only) {
-  const bool is_unfit_now = is_unfit() || is_data_in_doubt_ || !replay_.is_over_where_led(now, watched_since_, shards_);
+  const bool is_unfit_now =
+      declines_shards() || is_data_in_doubt_ || !replay_.is_over_where_led(now, watched_since_, shards_);
   forget_what_is_stale(now);
   for (const NodeId node : neighbours_.all()) {
     if ((only && node != only) || !is_reachable(node)) continue;
     peer::Clock& clock = *peers_.to(node).others.emplace_back().mutable_clock();
     clock.set_wall_ms(now.wall.ms);
-    clock.set_unfit(is_unfit_now);
+    // An older version hands its shards to any node that is not unfit, however slow the election is.
+    clock.set_unfit(is_unfit_now || (is_unfit() && feature_level_.runs_below(node, levels::tunnels)));
     health_.add_to_clock(now.mono, node, clock);
     liveness_.add_resignations(now, clock);
     if (!neighbours_.are_few()) clock.set_reaches(static_cast<std::uint32_t>(reached()));
     if (stores_.newest_version() > 0) clock.set_map_version(stores_.newest_version());
-    for (const NodeId lost : feature_level_.lost()) clock.add_lost(lost.value());
+    if (stores_.newest_version() == stores_.version()) {  // A newer map may already name the replacements.
+      for (const NodeId lost : feature_level_.lost()) clock.add_lost(lost.value());
+    }
     const bool is_told = !CHASQUI_CANARY("level_for_newcomers") || !has_reached(now, node, seconds(5));
     if (feature_level_.of_store() > levels::first && is_told) clock.set_store_level(feature_level_.of_store());
     clock.set_level_agreed(feature_level_.agreed());
@@ -149,6 +156,25 @@ void Leadership::knock(Now now) {
   }
   for (const NodeId node : neighbours_.next_missed(neighbours_.misses_no_majority() ? 1 : knocks_without_majority)) {
     if (!neighbours_.contains(node)) peers_.knock(node);
+  }
+  const auto is_missed = [this](NodeId node) { return neighbours_.is_missed(node); };
+  if (neighbours_.are_few() &&
+      2 * std::ranges::count_if(neighbours_.near(), is_missed) > std::ssize(neighbours_.near()))
+    try_distant_nodes(now);
+}
+
+// A node that misses most of its neighbours may still reach other nodes, which can lead or relay for it.
+void Leadership::try_distant_nodes(Now now) {
+  std::size_t tried = 0;
+  for (const auto& [node, since] : reachable_) {  // Only a frame shows whether an idle link still works.
+    if (!neighbours_.is_near(node) && tried++ < knocks_without_majority) peers_.knock(node);
+  }
+  if (neighbours_.missed() >= knocks_without_majority) return;
+  const std::vector<NodeId>& members = placement_.members();
+  for (std::size_t i = 0; i < relays_tried_max; ++i) {
+    const NodeId node =
+        members[(static_cast<std::size_t>(now.mono.ms() / 1'000) * relays_tried_max + i) % members.size()];
+    if (node != config_.node && !is_reachable(node) && !neighbours_.is_missed(node)) peers_.knock(node);
   }
 }
 
@@ -246,9 +272,19 @@ bool Leadership::is_worth_an_election(const Shard& shard, NodeId successor) cons
     if (node != successor && is_reachable(node)) voter = std::min(voter, health_.sync_time(node));
   }
   if (std::max(voter, health_.sync_time(successor)) <= quick_sync) return true;
+  return own_sync_time().ns > much_slower * health_.sync_time(successor).ns;
+}
+
+Duration Leadership::own_sync_time() const {
   const Duration waiting = now_ - proposals_.oldest_append().value_or(now_);  // which may be two syncs
-  const std::int64_t own_ns = std::max(health_.sync_time(config_.node).ns, waiting.ns / 2);
-  return own_ns > much_slower * health_.sync_time(successor).ns;
+  return {std::max(health_.sync_time(config_.node).ns, waiting.ns / 2)};
+}
+
+// If all disks are slow and each node declined, a leader whose disk then hangs would find no successor.
+bool Leadership::declines_shards() const {
+  if (!is_unfit()) return false;
+  const Duration peers = health_.fastest_peer_sync();
+  return cannot_lead() || peers <= quick_sync || own_sync_time().ns > much_slower * peers.ns;
 }
 
 bool Leadership::can_take_over(Now now, const Shard& shard, NodeId node) const {

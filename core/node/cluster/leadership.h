@@ -65,9 +65,9 @@ class Leadership {
   [[nodiscard]] bool is_unfit(NodeId node) const;  // this one, or as that one has said
   [[nodiscard]] bool has_reached(Now now, NodeId node, Duration at_least) const;
   [[nodiscard]] std::size_t reached() const;  // nodes, itself too; with few links all that it does not miss
-  // `has_tunnel` names the nodes that count as reached without a link.
-  using HasTunnel = std::function<bool(NodeId)>;
-  [[nodiscard]] bool reaches_majority(const HasTunnel& has_tunnel = nullptr) const;
+  // If `has_path` is given, it decides which peers count as reached, instead of their links.
+  using HasPath = std::function<bool(NodeId)>;
+  [[nodiscard]] bool reaches_majority(const HasPath& has_path = nullptr) const;
 
   // This one.
   void drains();
@@ -98,7 +98,10 @@ class Leadership {
     return draining_ || is_store_damaged_ || !is_clock_usable() || pressure_.disk == Pressure::Disk::NoWrites;
   }
   [[nodiscard]] bool is_unfit() const { return cannot_lead() || now_ < disk_slow_until_; }
+  [[nodiscard]] Duration own_sync_time() const;
+  [[nodiscard]] bool declines_shards() const;
   [[nodiscard]] bool is_worth_an_election(const Shard& shard, NodeId successor) const;
+  void try_distant_nodes(Now now);
   void judge_clock();
   void forget_what_is_stale(Now now);
   [[nodiscard]] bool reaches_own_shards(const std::function<bool(NodeId)>& is_reached) const;

@@ -70,6 +70,14 @@ bool Tunnels::has_stable_link(NodeId node) const {
   return link != links_.end() && link->second.is_stable;
 }
 
+bool Tunnels::has_unstable_link() const {
+  return std::ranges::any_of(breaks_, [this](const auto& one) { return is_on_probation(one.first); });
+}
+
+bool Tunnels::is_on_probation(NodeId node) const {
+  return links_.contains(node) && !has_stable_link(node);
+}
+
 bool Tunnels::can_relay(NodeId node) const {
   return has_stable_link(node) && links_.at(node).level >= levels::tunnels;
 }
@@ -129,8 +137,7 @@ void Tunnels::forget(NodeId node, Outputs& out) {
 void Tunnels::beat(Now now, std::vector<NodeId> wanted, Outputs& out) {
   if (!is_supported()) return;
   std::erase_if(breaks_, [&](const auto& one) {
-    const bool is_on_probation = links_.contains(one.first) && !has_stable_link(one.first);
-    return !is_on_probation && now.mono - one.second.last_at >= breaks_remembered_for;
+    return !is_on_probation(one.first) && now.mono - one.second.last_at >= breaks_remembered_for;
   });
   for (const auto& [node, breaks] : breaks_) {
     const auto link = links_.find(node);

@@ -66,6 +66,9 @@ class Tunnels {
   void route(PeerSend& send) const;
 
   [[nodiscard]] bool is_open(NodeId node) const;
+  [[nodiscard]] bool has_path(NodeId node) const { return has_stable_link(node) || is_open(node); }
+  [[nodiscard]] bool has_link_or_tunnel() const { return !links_.empty() || count_open() > 0; }
+  [[nodiscard]] bool has_unstable_link() const;
   [[nodiscard]] bool is_empty() const { return tunnels_.empty(); }
   [[nodiscard]] std::size_t count_open() const;
   [[nodiscard]] static bool may_carry(std::string_view frame);
@@ -92,6 +95,7 @@ class Tunnels {
 
   [[nodiscard]] bool is_supported() const;
   [[nodiscard]] bool has_stable_link(NodeId node) const;
+  [[nodiscard]] bool is_on_probation(NodeId node) const;
   [[nodiscard]] bool can_relay(NodeId node) const;
   [[nodiscard]] bool may_have_tunnel(NodeId node) const;
   [[nodiscard]] bool is_valid(const Path& path) const;

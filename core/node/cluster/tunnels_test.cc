@@ -237,5 +237,21 @@ TEST(Isolation, a_node_without_any_link_closes_its_sessions_after_the_grace_peri
   EXPECT_TRUE(t.world.closed(ana));
 }
 
+TEST(Isolation, links_that_keep_breaking_count_only_if_they_carry_frames) {
+  for (const bool carries_frames : {false, true}) {
+    Racks t(3);
+    t.world.is_dropped = [&](std::size_t from, std::size_t to, const std::string&) {
+      return !carries_frames && (from == 1 || to == 1);
+    };
+    for (int breaks = 0; breaks < 2; ++breaks) {
+      for (const std::size_t other : {2U, 3U}) t.world.cut(1, other);
+      t.world.run_for(seconds(2));
+      for (const std::size_t other : {2U, 3U}) t.world.mend(1, other);
+      t.world.run_for(seconds(2));
+    }
+    EXPECT_EQ(t.world.node(1).readiness().accepts_sessions(), carries_frames);
+  }
+}
+
 }  // namespace
 }  // namespace chasqui::tunnels_test

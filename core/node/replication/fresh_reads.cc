@@ -60,7 +60,8 @@ void FreshReads::serve(Now now, Shard& shard, Outputs& out) {
   const bool by_lease = lease_holds(now, shard);
   if (!by_barrier && !by_lease) {
     if (shard.replica.is_quiesced()) wake(now, shard, out);
-    if (!leading.barrier && leading.barrier_after <= now.mono && shard.replica.can_propose()) {
+    const bool is_due = std::max(leading.barrier_after, leading.successor_due) <= now.mono;
+    if (!leading.barrier && is_due && shard.replica.can_propose()) {
       CHASQUI_MARK("read_by_barrier");
       replica::Outputs outputs;
       const absl::StatusOr<RaftIndex> barrier = shard.replica.barrier(now, outputs);
