@@ -38,6 +38,7 @@ void Progress::see(Time at, const Fact& fact) {
     check_readiness(at, *measured);
   } else {
     if (const auto* copy = fact.get_if<ReplicaInstalls>(); copy != nullptr && copy->on) copying_.insert(copy->node);
+    if (const auto* stopped = fact.get_if<ReplicaStopped>()) copying_.insert(stopped->node);
     rule_.see(at, fact);
     see_session(at, fact);
     see_call(at, fact);
@@ -73,7 +74,7 @@ void Progress::see_call(Time at, const Fact& fact) {
 Progress::Request Progress::request_of(Time at, const FrameTaken& taken) {
   const client::ClientFrame& frame = *taken.frame;
   const ShardId own = shard_of(taken.user, shards_);
-  if (frame.has_hello()) return {at, "a Hello", {own}, 1};
+  if (frame.has_hello()) return {at, "a Hello", {own}, 2};  // It logs in, and then syncs.
   if (frame.has_sync()) return {at, "a Sync", {own}, 1};
   if (const auto read = ConversationId::parse(frame.history().conversation()))
     return {at, "a History", {own, shard_of(*read, shards_)}, 1};

@@ -91,7 +91,7 @@ class Progress : public Invariant {
   std::map<RequestKey, Request> requests_;
   std::map<std::uint32_t, Time> unready_since_;                    // by node, while the rule applies to it
   std::map<std::pair<UserId, ConversationId>, Time> changes_end_;  // the deadline of a user's last change of a group
-  std::set<std::uint32_t> copying_;  // nodes that have begun to copy a shard, and have not been ready since
+  std::set<std::uint32_t> copying_;  // nodes that need a copy of a shard, and have not been ready since
   std::set<SessionKey> honest_;
   std::map<SessionKey, Session> sessions_;  // honest ones that are logged in
   std::map<UserId, std::set<SessionKey>> sessions_of_;

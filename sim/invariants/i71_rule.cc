@@ -138,6 +138,7 @@ bool ProgressRule::is_settled(Time began, ShardId shard) const {
 ProgressRule::Shards ProgressRule::all_shards() const {
   Shards all;
   for (const auto& [id, shard] : shards_) all.push_back(id);
+  if (all.empty()) all.emplace_back(0);  // It has not committed anything yet, so the rule does not apply.
   return all;
 }
 

@@ -41,7 +41,8 @@ bool ControlTraffic::is_at_rest(Time at) {
 
 void ControlTraffic::check_frame_at_rest(Time at, const ControlFrameSent& sent) {
   const peer::PeerFrame& frame = *sent.frame;
-  if (!rule_.conditions().works[sent.node]) return;  // It is not a member.
+  const std::vector<bool>& works = rule_.conditions().works;
+  if (!works[sent.node] || !works[sent.to]) return;  // It has been removed, or is about to join.
   if (frame.has_clock()) return check_clock_at_rest(at, sent);
   if (frame.has_asks()) {
     const auto is_unprompted = [](const peer::Ask& ask) {
@@ -108,7 +109,7 @@ void ControlTraffic::check_missing_links(Time at, std::uint32_t node) {
   if (nodes_[node].reaches == 0 || conditions.has_old_program || newest_map_version_ > 0) return;
   const bool has_relay = std::ranges::any_of(peers, [at](const auto& one) { return !needs_tunnel(at, one.second); });
   for (const auto& [other, peer] : peers) {
-    if (peer.is_linked) continue;
+    if (peer.is_linked || peer.clock_at == long_ago) continue;  // The latter may not have joined yet.
     const Time gap_max = clock_gap_max + 2 * conditions.stall;
     check(at - peer.dialled_at <= gap_max, at,
           [&] { return absl::StrCat("node ", node, " no longer tries to reach node ", other); });
@@ -154,7 +155,10 @@ void ControlTraffic::check_leader(Time at, std::uint32_t node, ShardId shard) {
   if (!replica.leads || at < replica.changed_at + wait + rest_after || rule_.has_old_program()) return;
   if (rule_.bound(1) - ProgressRule::slack > quick_round || !rule_.applies(at, node, {shard})) return;
   if (nodes_[node].reaches == 0 && (rule_.has_cuts() || at < links_changed_at_ + cut_remembered_for)) return;
-  for (const std::uint32_t other : rule_.shape().wanted(static_cast<std::uint32_t>(shard.value()))) {
+  const auto number = static_cast<std::uint32_t>(shard.value());
+  const std::vector<std::uint32_t> voters = rule_.shape().sure_voters(number);
+  for (const std::uint32_t other : rule_.shape().wanted(number)) {
+    if (std::ranges::count(voters, other) == 0) continue;
     if (other == node || !nodes_[node].peers[other].is_linked || !rule_.conditions().works[other]) continue;
     if (!is_willing(at, other) || copying_.contains({other, shard})) continue;
     check(!is_preferable(other, node, shard), at, [&] {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 
@@ -12,6 +13,7 @@ constexpr Time unbounded = std::numeric_limits<Time>::max();
 constexpr Time window = 22 * second;         // 20 s of a clock that drifts, and the current second
 constexpr Time report_gap_max = 2 * second;  // between two Clock frames
 constexpr Time stall_remembered_for = 60 * second;
+constexpr Time noticeable_stall = 100 * millisecond;  // Timers may always miss a shorter one.
 constexpr Time heard_long_enough = 8 * second;
 constexpr Time rare_delay = 200 * millisecond;  // of single frames, both ways
 
@@ -25,7 +27,7 @@ void Measurements::see(Time at, const Fact& fact) {
   } else if (const auto* sent = fact.get_if<ControlFrameSent>()) {
     if (!sent->frame->clock().has_health() || sent->to >= nodes_.size()) return;
     Reports& reports = nodes_[sent->to].heard.try_emplace(sent->node, Reports{at, at}).first->second;
-    reports = {at - reports.last > report_gap_max ? at : reports.first, at};
+    if (at - std::exchange(reports.last, at) > report_gap_max) reports.first = at;
     if (applies(at, sent->node)) check_health(at, *sent);
   } else if (const auto* measured = fact.get_if<NodeMeasured>()) {
     nodes_[measured->node].slowness = measured->slowness;
@@ -74,7 +76,8 @@ Measurements::Range Measurements::lags(Time at, std::uint32_t node) const {
   if (nodes_[node].heard.empty()) return {0, unbounded};  // A node without peers has few timers.
   if (!is_window_steady(at)) return {1, unbounded};
   const Slowness& slowness = nodes_[node].slowness;
-  const bool is_stopped = slowness.until > at && slowness.resource() == NodeResource::Cpu;
+  const bool is_stopped =
+      slowness.until > at && slowness.resource() == NodeResource::Cpu && slowness.delay >= noticeable_stall;
   return {is_stopped ? slowness.delay / 8 : 1, 2 * rule_.conditions().stall + rare_delay};
 }
 
@@ -127,9 +130,12 @@ void Measurements::check_status(Time at, const NodeMeasured& measured) {
   compare(at, node, "a median sync", performance.disk_sync.ns, syncs(at, node, 1, 15 * second));
   compare(at, node, "a median lag", performance.loop_lag.ns,
           {std::min<Time>(1, lags(at, node).min), lags(at, node).max});
-  for (const auto& [peer, reports] : nodes_[node].heard) {
-    if (process_of[peer] == process_of[node] || !hears(at, node, peer)) continue;
-    check(std::ranges::count(performance.links, NodeId(peer + 1), &NodePerformance::Link::peer) == 1, at,
+  for (auto& [peer, reports] : nodes_[node].heard) {
+    const bool is_missing = process_of[peer] != process_of[node] && hears(at, node, peer) &&
+                            std::ranges::count(performance.links, NodeId(peer + 1), &NodePerformance::Link::peer) != 1;
+    // A node forgets a removed peer before their Clock frames are missed.
+    reports.missing_count = is_missing ? reports.missing_count + 1 : 0;
+    check(reports.missing_count <= 3, at,
           [&] { return absl::StrCat("node ", node, " does not report its link to node ", peer); });
   }
   const bool may_be_slow = !is_window_steady(at) || rule_.conditions().is_slowed;

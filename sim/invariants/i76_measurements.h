@@ -34,6 +34,7 @@ class Measurements : public Invariant {
   struct Reports {  // an unbroken series of Clock frames from one peer
     Time first = 0;
     Time last = 0;
+    std::uint32_t missing_count = 0;  // of consecutive statuses without this link
   };
   struct Node {                  // since its start
     std::deque<Time> synced_at;  // at most one for each second, of the last few
