@@ -293,7 +293,8 @@ std::string metrics_markdown() {
       "[chasquid.toml](configuration.md). The endpoint is disabled by default. It has no authentication, so keep it\n"
       "on loopback or a private network. Alert rules and a Grafana dashboard are in\n"
       "[packaging/prometheus/](../../packaging/prometheus/).\n\n"
-      "Every `chasqui_` metric has the label `node`, which identifies the core node that reports it.\n\n"
+      "Every `chasqui_` metric has the label `node`, which identifies the core node that reports it. Each\n"
+      "[thread](../operating/threads.md) is a core node: those of node 1 are labelled 1, 4097, 8193 and so on.\n\n"
       "| Name | Type | Other labels | Description |\n"
       "|---|---|---|---|\n";
   for (const Figure& figure : all_figures) {
