@@ -20,7 +20,7 @@ constexpr std::size_t distant_advisers_max = 8;  // each second, besides the nei
 constexpr std::size_t envelope_bytes_max = 128;
 constexpr std::uint32_t breaks_until_unstable = 2;
 constexpr Duration breaks_remembered_for = seconds(60);
-constexpr Duration stable_after = seconds(6);  // A link that drops large packets times out in a third of this.
+constexpr Duration stable_after = seconds(6);  // A link that stalls times out in a third of this.
 // Without a response, another path is tried. An end that is silent for so long may have given the tunnel up.
 constexpr Duration opening_timeout = seconds(2);
 
