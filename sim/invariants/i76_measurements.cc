@@ -81,10 +81,16 @@ Measurements::Range Measurements::lags(Time at, std::uint32_t node) const {
   return {is_stopped ? slowness.delay / 8 : 1, 2 * rule_.conditions().stall + rare_delay};
 }
 
-Measurements::Range Measurements::round_trips(Time at, bool is_measured) const {
+// The conditions omit the delays of a node that cannot serve, but such a node may still send Clock frames.
+bool Measurements::knows_delays_of_peers(Time at, std::uint32_t node) const {
+  const auto works = [this](const auto& heard) { return rule_.conditions().works[heard.first]; };
+  return is_window_steady(at) && std::ranges::all_of(nodes_[node].heard, works);
+}
+
+Measurements::Range Measurements::round_trips(Time at, std::uint32_t node, bool is_measured) const {
   // The two clocks may drift apart by a tenth of the time for which the peer holds a frame.
   const Time longest = 4 * (rule_.conditions().hop + rule_.conditions().stall) + rare_delay;
-  return {is_measured ? 1 : 0, is_window_steady(at) ? longest : unbounded};
+  return {is_measured ? 1 : 0, knows_delays_of_peers(at, node) ? longest : unbounded};
 }
 
 // ------------------------------------------------------------------------------------------------------- the reports
@@ -112,7 +118,8 @@ void Measurements::check_health(Time at, const ControlFrameSent& sent) {
            hears(at, sent.node, heard.first);
   };
   const bool has_comparable_peer = std::ranges::any_of(nodes_[sent.node].heard, is_comparable);
-  compare(at, sent.node, "a round trip", in_time(health.round_trip_us()), round_trips(at, has_comparable_peer));
+  compare(at, sent.node, "a round trip", in_time(health.round_trip_us()),
+          round_trips(at, sent.node, has_comparable_peer));
   check(health.has_echo_us() || !hears(at, sent.node, sent.to), at,
         [&] { return absl::StrCat("node ", sent.node, " does not echo the Clock frames of node ", sent.to); });
   if (!is_window_steady(at)) return;
@@ -138,10 +145,10 @@ void Measurements::check_status(Time at, const NodeMeasured& measured) {
     check(reports.missing_count <= 3, at,
           [&] { return absl::StrCat("node ", node, " does not report its link to node ", peer); });
   }
-  const bool may_be_slow = !is_window_steady(at) || rule_.conditions().is_slowed;
+  const bool may_be_slow = !knows_delays_of_peers(at, node) || rule_.conditions().is_slowed;
   for (const NodePerformance::Link& link : performance.links) {
     const auto peer = static_cast<std::uint32_t>(link.peer.value() - 1);
-    compare(at, node, "a median round trip", link.round_trip.ns, round_trips(at, hears(at, node, peer)));
+    compare(at, node, "a median round trip", link.round_trip.ns, round_trips(at, node, hears(at, node, peer)));
     check(process_of[peer] != process_of[node] && (!link.is_slow || may_be_slow), at, [&] {
       return absl::StrCat("node ", node, " reports a link to node ", peer, " that is no network link, or is not slow");
     });

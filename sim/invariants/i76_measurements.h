@@ -51,7 +51,8 @@ class Measurements : public Invariant {
   [[nodiscard]] bool hears(Time at, std::uint32_t node, std::uint32_t peer) const;
   [[nodiscard]] Range syncs(Time at, std::uint32_t node, std::size_t seconds_needed, Time within) const;
   [[nodiscard]] Range lags(Time at, std::uint32_t node) const;
-  [[nodiscard]] Range round_trips(Time at, bool is_measured) const;
+  [[nodiscard]] bool knows_delays_of_peers(Time at, std::uint32_t node) const;
+  [[nodiscard]] Range round_trips(Time at, std::uint32_t node, bool is_measured) const;
 
   const ProgressRule& rule_;
   std::vector<Node> nodes_;
