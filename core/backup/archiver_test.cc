@@ -152,6 +152,19 @@ TEST(Archiver, whatever_is_lost_the_point_becomes_current_without_an_operator) {
   }
 }
 
+TEST(Archiver, a_snapshot_replaces_a_damaged_bundle_whose_index_is_lost_too) {
+  TestCluster cluster(1, 2);
+  cluster.settings.page_bytes = 100;
+  cluster.settings.verify_interval = seconds(200);
+  cluster.start(1);
+  cluster.rounds(12);
+  cluster.destination.objects.at("archive/1-1-2/0/1").is_damaged = true;
+  cluster.lose("/0/0.index");
+  ASSERT_LT(cluster.point().time_ms, cluster.now.wall.ms);
+  cluster.rounds(12);
+  EXPECT_EQ(cluster.point().time_ms, cluster.now.wall.ms);
+}
+
 TEST(Archiver, a_verification_finds_a_damaged_bundle_and_a_snapshot_replaces_it) {
   TestCluster cluster(1, 2);
   cluster.settings.verify_interval = seconds(200);

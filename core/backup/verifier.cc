@@ -182,10 +182,17 @@ void Verifier::summarize(ShardId id) {
     }
   }
   if (!is_floor_known) return;
+  bool has_hole = false;
   for (const IndexRange& hole : shard.missing_in(floor(id), shard.archive_end())) {
     const std::optional<Fault> cause = shard.cause_of(id, hole);
     if (cause) found_.fatal.push_back(*cause);
     if (!cause) found_.gaps.emplace_back(id, hole);
+    has_hole = has_hole || cause.has_value();
+  }
+  // Without its index, a damaged bundle has no known extents. A running node may still remember and rely on them.
+  for (const Fault& fault : inventory_.faults) {
+    const bool is_bundle = fault.path.starts_with("archive/") && !fault.path.ends_with(".index");
+    if (has_hole && is_bundle) add_item(found_.record, id, fault).set_archive_path(fault.path);
   }
 }
 
