@@ -20,6 +20,7 @@ void Node::Impl::input(Now now, ClusterMapKept& in, Outputs& out) {
   holdings_.follow_map(now, out);
   membership_.introduce();
   move_replicas(now, out);
+  map_changes_.follows(now, out);  // The map may have moved to a shard of its own.
   map_changes_.map_moved();
 }
 
