@@ -42,7 +42,7 @@ Readiness Node::Impl::readiness() const {
 // A node that still leads a shard keeps its sessions, because the nodes that it misses may be down.
 void Node::Impl::close_isolated_sessions(Now now, Outputs& out) {
   const bool is_isolated = gateway_.sessions() > 0 && !ready() && !reaches_majority() && shards_led() == 0;
-  if (!isolation_.has_lasted(now.mono, is_isolated) || CHASQUI_CANARY("isolated_node_keeps_sessions")) return;
+  if (!isolation_.has_lasted(now.mono, is_isolated)) return;
   CHASQUI_MARK("isolation_lasted");
   out.push_back(Note{NoteKind::IsolatedSessionsClosed, {}, {}, gateway_.sessions(), 0});
   gateway_.close_all(std::string(no_majority_reason) + ": try another server", out);
