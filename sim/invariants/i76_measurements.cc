@@ -13,7 +13,6 @@ constexpr Time unbounded = std::numeric_limits<Time>::max();
 constexpr Time window = 22 * second;         // 20 s of a clock that drifts, and the current second
 constexpr Time report_gap_max = 2 * second;  // between two Clock frames
 constexpr Time stall_remembered_for = 60 * second;
-constexpr Time noticeable_stall = 100 * millisecond;  // Timers may always miss a shorter one.
 constexpr Time heard_long_enough = 8 * second;
 constexpr Time rare_delay = 200 * millisecond;  // of single frames, both ways
 
@@ -75,10 +74,8 @@ Measurements::Range Measurements::syncs(Time at, std::uint32_t node, std::size_t
 Measurements::Range Measurements::lags(Time at, std::uint32_t node) const {
   if (nodes_[node].heard.empty()) return {0, unbounded};  // A node without peers has few timers.
   if (!is_window_steady(at)) return {1, unbounded};
-  const Slowness& slowness = nodes_[node].slowness;
-  const bool is_stopped =
-      slowness.until > at && slowness.resource() == NodeResource::Cpu && slowness.delay >= noticeable_stall;
-  return {is_stopped ? slowness.delay / 8 : 1, 2 * rule_.conditions().stall + rare_delay};
+  // No higher minimum holds, because an idle node's timers may all fall due just before a stall ends.
+  return {1, 2 * rule_.conditions().stall + rare_delay};
 }
 
 // The conditions omit the delays of a node that cannot serve, but such a node may still send Clock frames.
@@ -135,8 +132,7 @@ void Measurements::check_status(Time at, const NodeMeasured& measured) {
   const std::uint32_t node = measured.node;
   const std::vector<std::uint32_t>& process_of = rule_.shape().process_of;
   compare(at, node, "a median sync", performance.disk_sync.ns, syncs(at, node, 1, 15 * second));
-  compare(at, node, "a median lag", performance.loop_lag.ns,
-          {std::min<Time>(1, lags(at, node).min), lags(at, node).max});
+  compare(at, node, "a median lag", performance.loop_lag.ns, lags(at, node));
   for (auto& [peer, reports] : nodes_[node].heard) {
     const bool is_missing = process_of[peer] != process_of[node] && hears(at, node, peer) &&
                             std::ranges::count(performance.links, NodeId(peer + 1), &NodePerformance::Link::peer) != 1;

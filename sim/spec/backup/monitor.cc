@@ -32,6 +32,8 @@ void Monitor::begin_round(bool is_extra) {
 }
 
 void Monitor::check_operation(const backup::Operation& operation) {
+  const auto* put = std::get_if<backup::PutObject>(&operation);
+  put_path_ = put != nullptr ? put->path : "";
   std::visit(
       [this](const auto& kind) {
         if constexpr (requires { this->check_write(kind); }) this->check_write(kind);
@@ -64,6 +66,8 @@ void Monitor::check_operation(const backup::Operation& operation) {
 }
 
 void Monitor::note_result(const backup::Result& result) {
+  unconfirmed_puts_.erase(put_path_);
+  if (!put_path_.empty() && !result.status.ok()) unconfirmed_puts_.insert(put_path_);
   lane_.has_file_error |= !result.file_error.empty();
   lane_.has_failed |= !result.status.ok() && result.file_error.empty();
   lane_.is_unavailable |= absl::IsUnavailable(result.status) && result.file_error.empty();

@@ -83,6 +83,8 @@ class Monitor {
   std::uint64_t rounds_ = 0;
   std::map<backup::FileRef, Upload> uploads_;
   std::set<std::string> verified_objects_;
+  std::string put_path_;                    // of the current operation, if it writes an object
+  std::set<std::string> unconfirmed_puts_;  // They have failed, but may have taken effect.
   std::int64_t first_head_ms_ = 0;
   std::int64_t hangs_since_ms_ = 0;
   std::int64_t owner_checked_ms_ = 0;

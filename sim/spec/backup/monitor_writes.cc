@@ -90,7 +90,7 @@ void Monitor::check_write(const backup::PutObject& put) {
     require(!is_informed() || (!is_new && cluster_.destination.objects.at(put.path).content != put.content),
             "it records damage");
   } else if (is_informed()) {
-    require(is_new, "it writes ", put.path, " again");
+    require(is_new || unconfirmed_puts_.contains(put.path), "it writes ", put.path, " again");
     if (put.path.starts_with("catalog/")) check_marker(put);
   }
   if (is_new) timeline_.disturbed_ms = now_ms();
