@@ -716,7 +716,7 @@ struct ConditionsChanged {
   std::uint32_t node = 0;                  // unused
   const Conditions* conditions = nullptr;  // valid while the fact is checked
 };
-struct ClockResumed {  // after a pause that its monotonic clock has not counted
+struct ClockResumed {  // after a pause that neither of its clocks has counted
   std::uint32_t node = 0;
 };
 struct ClockFrozen {

@@ -62,10 +62,10 @@ struct VirtualNode {
   // Its clocks.
   Time mono_offset = 0;
   std::int64_t wall_offset_ms = 0;
-  Time jumped_ahead_at = -60 * second;      // its wall clock, the last time
-  std::int64_t drift_ppm = 0;               // how much faster they run than time does
-  Time risen_at = 0;                        // since when the monotonic one has counted
-  std::optional<MonoTime> mono_stopped_at;  // by a pause; it continues from there at the next step
+  Time jumped_ahead_at = -60 * second;  // its wall clock, the last time
+  std::int64_t drift_ppm = 0;           // how much faster they run than time does
+  Time risen_at = 0;                    // since when the monotonic one has counted
+  std::optional<Now> mono_stopped_at;   // by a pause; it continues from there at the next step
   Time wall_frozen_until = 0;
   std::int64_t wall_frozen_ms = 0;
 

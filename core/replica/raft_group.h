@@ -154,6 +154,7 @@ class RaftGroup {
   // Leader, and an entry of its own term is committed and handed out (rule 14).
   [[nodiscard]] bool leads() const { return is_leader() && term_begin_ && delivered_ >= term_begin_; }
   [[nodiscard]] bool reads_fresh(Now now) const;
+  void suspend_lease(MonoTime now) { lease_.suspend(now); }
   [[nodiscard]] bool was_leader_at(MonoTime time) const;
   [[nodiscard]] bool has_everything(ReplicaId peer) const;  // we lead, and it has stored our whole log
   // We lead, and it has the last configuration and lacks no more than one message brings: as a voter it would hold up

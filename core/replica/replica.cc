@@ -419,6 +419,9 @@ bool Replica::leads() const {
 bool Replica::reads_fresh(Now now) const {
   return impl_->group_->reads_fresh(now);
 }
+void Replica::suspend_lease(MonoTime now) {
+  impl_->group_->suspend_lease(now);
+}
 bool Replica::was_leader_at(MonoTime time) const {
   return impl_->group_->was_leader_at(time);
 }

@@ -171,6 +171,7 @@ class Replica {
 
   [[nodiscard]] bool leads() const;               // is leader and has committed an entry of its own term
   [[nodiscard]] bool reads_fresh(Now now) const;  // no newer leader can have committed anything (R5)
+  void suspend_lease(MonoTime now);               // until a majority has responded to a later message
   // It leads, and a majority has responded to a message sent at `time` or later. Unlike the lease, this needs no bound
   // on the round trip.
   [[nodiscard]] bool was_leader_at(MonoTime time) const;

@@ -82,6 +82,8 @@ void Theirs::see(Time at, const Fact& fact) {
     open_.erase(open_.lower_bound({session, 0}), open_.lower_bound({{over->node, over->session.next()}, 0}));
     writing_told_.erase(writing_told_.lower_bound({session, {}}),
                         writing_told_.lower_bound({{over->node, over->session.next()}, {}}));
+  } else if (fact.is<ClockResumed>()) {
+    lease_may_last_until_ = at + static_cast<Time>(Limits().election_timeout_ms) * millisecond * 6 / 10;
   } else if (const auto* crashed = fact.get_if<NodeCrashed>()) {
     proven_.erase(proven_.lower_bound({crashed->node, SessionId()}),
                   proven_.lower_bound({crashed->node + 1, SessionId()}));
@@ -159,8 +161,8 @@ void Theirs::left(Time at, const FrameLeft& fact) {
   const bool is_for_all = frame.has_error() || frame.has_go_away();
   const bool may_hear = is_for_all || (proven != proven_.end() && proven->second);
   std::string wrong = may_hear ? fault(reader, frame) : "nobody has shown the secret of a device there";
-  const bool is_turned_away =
-      reader.asked.kind == ClientFrame::kHello && frame.error().code() == client::UNAUTHENTICATED;
+  const bool is_turned_away = reader.asked.kind == ClientFrame::kHello &&
+                              frame.error().code() == client::UNAUTHENTICATED && at >= lease_may_last_until_;
   if (is_turned_away && proven != proven_.end() && proven->second && model_.accounts().stands(fact.user, fact.id)) {
     wrong = "this device is logged in, and has shown its secret";
   }

@@ -81,6 +81,7 @@ class Theirs : public Invariant {
   std::map<Session, bool> proven_;  // whose first Hello has shown the secret of the device that it names, or not
   std::map<client::ClientFrame::BodyCase, std::string> words_;  // that strangers heard first, by what they asked
   Time now_ = 0;
+  Time lease_may_last_until_ = 0;  // of a deposed leader, after a pause that it cannot notice
   struct Read {
     Seq up_to;
     LogTime at;

@@ -208,8 +208,10 @@ void Nodes::step(VirtualNode& node, Input input) {
   ++steps_;
   std::vector<Fact> facts;
   if (const auto stopped_at = std::exchange(node.mono_stopped_at, std::nullopt)) {
-    node.mono_offset -= (node.now(now()).mono - *stopped_at).ns;
-    facts.push_back(ClockResumed{node.index});
+    const Time hidden = (node.now(now()).mono - stopped_at->mono).ns;
+    node.mono_offset -= hidden;
+    const bool wall_shows_it = node.now(now()).wall.ms - stopped_at->wall.ms >= hidden / millisecond - 2;
+    if (!wall_shows_it) facts.push_back(ClockResumed{node.index});
   }
   if (const auto* frame = std::get_if<SessionFrame>(&input)) {
     taps_[node.index].frame_in(*frame, facts);

@@ -50,7 +50,7 @@ void Processes::pause(VirtualNode& node, const Item& item) {
   for (const auto& each : world_.nodes.of_process(process)) {
     if (!each->up()) continue;
     each->frozen_until = std::max(each->frozen_until, now() + item.length);
-    if (item.size == 1 && !each->mono_stopped_at) each->mono_stopped_at = each->now(now()).mono;
+    if (item.size == 1 && !each->mono_stopped_at) each->mono_stopped_at = each->now(now());
     see(NodeHindered{each->index, item.length});
   }
   world_.peers.process_pauses(process);
