@@ -225,9 +225,14 @@ bool Planner::must_leave(NodeId node) const {
 
 // One change of a shard at a time; only a move that may never end is turned elsewhere.
 NodeId Planner::misplaced(const Lying& lying) const {
+  // A move that was turned back may wait for a replica that its Raft group had already removed.
+  const bool is_turned_back =
+      std::ranges::any_of(lying.holders, &Holder::comes) &&
+      std::ranges::none_of(lying.holders, [](const Holder& one) { return one.comes && !one.goes; });
   NodeId found;
   for (const Holder& holder : lying.holders) {
-    if (holder.goes || (lying.moves && !holder.comes) || !must_leave(holder.node)) continue;
+    const bool may_block = holder.comes || (is_turned_back && loads_.at(holder.node).life == Life::Gone);
+    if (holder.goes || (lying.moves && !may_block) || !must_leave(holder.node)) continue;
     if (!found || !loads_.at(holder.node).is_up()) found = holder.node;
   }
   if (found || !keeps_zones_apart_ || are_too_many_away_ || !is_at_rest(lying)) return found;

@@ -191,6 +191,21 @@ TEST(Moves, a_shard_whose_next_node_is_gone_stays_where_it_was) {
       std::ranges::is_permutation(t.placement().nodes_of(move.shard), t.placement().first_replicas_of(move.shard)));
 }
 
+TEST(Moves, a_move_that_was_turned_back_does_not_wait_for_a_node_that_is_gone) {
+  TestMap t(3, 4);
+  ASSERT_TRUE(t.join().ok());
+  const ShardId shard = t.begin_moves().next.front().shard;
+  const std::vector<Holder> holders = t.placement().holders_of(shard);
+  const NodeId former = std::ranges::find_if(holders, &Holder::goes)->node;
+  t.lives = {{NodeId(4), Life::Gone}};
+  t.begin_moves();
+  ASSERT_EQ(std::ranges::count(t.placement().replicas_of(shard), former), 1);
+
+  t.lives = {{former, Life::Gone}};
+  t.begin_moves();
+  EXPECT_EQ(std::ranges::count(t.placement().replicas_of(shard), former), 0);
+}
+
 // Seed 7000210 of --changing --seconds 40.
 TEST(Moves, so_does_one_of_a_node_that_drains_if_no_other_can_take_it) {
   TestMap t(4, 4);
