@@ -4,6 +4,7 @@
 import argparse
 import concurrent.futures
 import dataclasses
+import itertools
 import os
 import shlex
 import subprocess
@@ -45,9 +46,15 @@ class Mutant:
     def hits_in(self, clean: Run) -> int:
         return clean.count(self.site, self.lost_value)
 
+    def best_seeds(self, seeds: list[Run]) -> list[Run]:
+        """The topologies take turns, because the one that reaches a line most often may never depend on it."""
+        by_topology: dict[Command, list[Run]] = {}
+        for seed in sorted(filter(self.hits_in, seeds), key=lambda seed: -self.hits_in(seed) / (seed.cpu_s + 0.2)):
+            by_topology.setdefault(programs.topology_of(seed.command), []).append(seed)
+        return [seed for turn in itertools.zip_longest(*by_topology.values()) for seed in turn if seed]
+
     def test(self, seeds: list[Run], tries: int, suites: list[Run]) -> None:
-        best_seeds = sorted(filter(self.hits_in, seeds), key=lambda seed: -self.hits_in(seed) / (seed.cpu_s + 0.2))[:tries]
-        for clean in best_seeds + sorted(filter(self.hits_in, suites), key=lambda suite: suite.cpu_s):
+        for clean in self.best_seeds(seeds)[:tries] + sorted(filter(self.hits_in, suites), key=lambda suite: suite.cpu_s):
             self.runs.append(programs.run(clean.command, self.name, int(5 + 5 * clean.cpu_s)))
             if self.outcome in KILLS:
                 return

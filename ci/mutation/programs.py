@@ -118,6 +118,10 @@ def simulations(first_seed: int, count: int, folders: list[str]) -> list[Command
     return [(SIMULATOR, "run", "--seed", str(first_seed + n), *topologies[n % len(topologies)].split()) for n in range(count)]
 
 
+def topology_of(simulation: Command) -> Command:
+    return simulation[simulation.index("--seed") + 2:]
+
+
 def test_programs() -> list[str]:
     return sorted(f"{BIN}/{path.name}" for path in (ROOT / BIN).glob("mutated_*_test"))
 
