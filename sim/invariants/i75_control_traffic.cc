@@ -10,6 +10,7 @@ namespace {
 
 constexpr Time breaks_count_for = 75 * second;  // a minute, the probation and the drift of a clock
 constexpr Time once_a_second = 900 * millisecond;
+constexpr Time tunnel_opens_within = 6 * second;  // or expires
 
 std::uint32_t node_index(std::uint64_t id) {
   return static_cast<std::uint32_t>(id - 1);
@@ -36,6 +37,7 @@ void ControlTraffic::see(Time at, const Fact& fact) {
     if (!is_steady(at) || !rule_.conditions().works[measured->node]) return;
     if (is_at_rest(at)) check_node_at_rest(at, measured->node);
     check_missing_links(at, measured->node);
+    check_tunnel_ends(at, measured->node);
     for (const auto& [shard, replica] : nodes_[measured->node].replicas) check_leader(at, measured->node, shard);
   } else if (const auto* handover = fact.get_if<HandoverBegan>()) {
     check_handover(at, *handover);
@@ -77,6 +79,30 @@ void ControlTraffic::see_change(Time at, const Fact& fact) {
 
 bool ControlTraffic::needs_tunnel(Time at, const Peer& peer) {
   return !peer.is_linked || at - peer.broke_at < breaks_count_for;
+}
+
+// Whether `relay` has had stable links to both nodes for long enough to open a tunnel.
+bool ControlTraffic::can_relay(Time at, std::uint32_t relay, std::uint32_t from, std::uint32_t to) {
+  if (!is_undisturbed(at) || to >= nodes_.size()) return false;
+  const auto is_stable = [&](std::uint32_t end) {
+    return rule_.conditions().works[end] && !needs_tunnel(at - tunnel_opens_within, nodes_[end].peers[relay]) &&
+           !needs_tunnel(at - tunnel_opens_within, nodes_[relay].peers[end]);
+  };
+  return rule_.conditions().works[relay] && is_stable(from) && is_stable(to);
+}
+
+bool ControlTraffic::is_undisturbed(Time at) const {
+  return is_steady(at - tunnel_opens_within) && !rule_.conditions().is_slowed && !rule_.has_old_program();
+}
+
+void ControlTraffic::check_tunnel_ends(Time at, std::uint32_t node) {
+  for (const auto& [other, peer] : nodes_[node].peers) {
+    if (!peer.has_tunnel || !is_undisturbed(at)) continue;
+    const Peer& far_end = nodes_[other].peers[node];
+    if (at - std::max(peer.tunnel_changed_at, far_end.tunnel_changed_at) < tunnel_opens_within) continue;
+    check(far_end.has_tunnel, at,
+          [&] { return absl::StrCat("node ", node, " keeps a tunnel to node ", other, ", which has none"); });
+  }
 }
 
 void ControlTraffic::see_tunnel(Time at, const TunnelChanged& tunnel) {
@@ -162,7 +188,10 @@ void ControlTraffic::check_paths(Time at, const ControlFrameSent& sent) {
   require(peers[sent.to].is_linked, at, sent, "a frame about paths without a link");
   for (const std::uint64_t wanted : paths.wanted()) {
     Peer& peer = peers[node_index(wanted)];
-    peer.wanted_at = at;
+    if (at - std::exchange(peer.wanted_at, at) > tunnel_opens_within / 2) peer.wanted_since = at;
+    const bool is_overdue = at - std::max(peer.wanted_since, peer.tunnel_changed_at) >= tunnel_opens_within;
+    require(!is_overdue || !can_relay(at, sent.to, sent.node, node_index(wanted)), at, sent,
+            "yet another request for a path that this peer can provide");
     require(needs_tunnel(at, peer) && !peer.has_tunnel, at, sent, "a request for a path that it has");
   }
   if (!paths.wanted().empty())

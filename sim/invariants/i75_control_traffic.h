@@ -1,7 +1,7 @@
 // I75. The frames that manage a cluster are true, and cost only what has changed.
 // - A node reports its links, its leaderships, its store's level and its drain as they are.
-// - It keeps trying to reach a missing node. It asks for a tunnel only where a link is missing or keeps breaking, and
-//   keeps a tunnel that works.
+// - It keeps trying to reach a missing node. It asks for a tunnel only where a link is missing or keeps breaking. It
+//   gets one where a peer can relay, and keeps it for exactly as long as it works.
 // - Once the faults have stopped changing, each shard moves to its home or to a better-connected replica, and stays.
 // - In a healthy cluster in which nothing has changed, neighbours exchange one Clock frame each second, leaders repeat
 //   their announcements, and nothing else is sent.
@@ -42,7 +42,8 @@ class ControlTraffic : public Invariant {
     Time broke_at = long_ago;
     Time tunnel_changed_at = long_ago;
     Time wanted_at = long_ago;  // in a request for paths
-    Time clock_at = long_ago;   // These four are the times at which it was last sent such a frame.
+    Time wanted_since = long_ago;
+    Time clock_at = long_ago;  // These four are the times at which it was last sent such a frame.
     Time announced_at = long_ago;
     Time asked_at = long_ago;
     Time dialled_at = long_ago;
@@ -71,6 +72,9 @@ class ControlTraffic : public Invariant {
   void check_news(Time at, const ControlFrameSent& sent);
   void check_paths(Time at, const ControlFrameSent& sent);
   void check_tunnel(Time at, const ControlFrameSent& sent);
+  void check_tunnel_ends(Time at, std::uint32_t node);
+  [[nodiscard]] bool can_relay(Time at, std::uint32_t relay, std::uint32_t from, std::uint32_t to);
+  [[nodiscard]] bool is_undisturbed(Time at) const;
   void require(bool holds, Time at, const ControlFrameSent& sent, std::string_view otherwise);
   [[nodiscard]] static bool needs_tunnel(Time at, const Peer& peer);
 
