@@ -1,7 +1,10 @@
 // What the simulator is doing to the servers at one moment. I71 derives its time bounds from this alone.
 #pragma once
 
+#include <cstdint>
+#include <set>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "sim/event_queue.h"
@@ -17,6 +20,8 @@ struct Conditions {
   Time stall = 0;  // before a node handles an input
   // By node. Its round trips can exceed the election timeout, so no majority may depend on it.
   std::vector<bool> is_distant;
+  // The first process has not heard that the second has joined, so it refuses their link.
+  std::set<std::pair<std::uint32_t, std::uint32_t>> strangers = {};
   bool is_slowed = false;          // A fault, and not only the plan's hardware, causes one of the delays.
   bool has_absent_member = false;  // A member of the cluster does not work.
   bool has_old_program = false;

@@ -165,6 +165,7 @@ bool ProgressRule::are_linked(std::uint32_t a, std::uint32_t b) const {
   if (!conditions_.works[a] || !conditions_.works[b]) return false;
   const std::uint32_t from = shape_.process_of[a];
   const std::uint32_t to = shape_.process_of[b];
+  if (conditions_.strangers.contains({from, to}) || conditions_.strangers.contains({to, from})) return false;
   return !cuts_.contains({from, to}) && !cuts_.contains({to, from});
 }
 

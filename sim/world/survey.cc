@@ -10,6 +10,7 @@
 namespace chasqui::sim {
 namespace {
 
+constexpr std::uint32_t strangers_nodes_max = 256;  // All pairs are compared.
 constexpr Time survey_interval = 250 * millisecond;
 constexpr std::int64_t clock_error_ms_max = 4'000;  // Two such clocks still agree (consensus.md, R7).
 constexpr Time backlog_max = 200 * millisecond;     // of inputs that wait for the CPU
@@ -30,6 +31,7 @@ void Survey::sample() {
     conditions.has_old_program = conditions.has_old_program || node->level < levels::newest;
     if (conditions.exception.empty()) conditions.exception = exception_at(*node);
   }
+  if (plan_.is_cluster() && plan_.nodes <= strangers_nodes_max) add_strangers(conditions);
   if (conditions.exception.empty() && world_.peers.has_undetected_failure())
     conditions.exception = "a link has failed, and an end has not timed out yet";
   if (conditions == conditions_) return;
@@ -49,6 +51,18 @@ bool Survey::works(const VirtualNode& node) const {
   if (!plan_.is_cluster()) return true;
   return world_.operators.is_member(node.index) &&
          !world_.stores.awaits_replacement(node.index, world_.operators.map());
+}
+
+void Survey::add_strangers(Conditions& conditions) const {
+  for (std::uint32_t joined = 0; joined < plan_.nodes; ++joined) {
+    const std::uint32_t other = plan_.process_of(joined);
+    if (!conditions.works[joined] || plan_.is_founder(other)) continue;
+    for (std::uint32_t node = 0; node < plan_.nodes; ++node) {
+      const std::uint32_t process = plan_.process_of(node);
+      if (conditions.works[node] && !world_.stores.is_member(process, other))
+        conditions.strangers.emplace(process, other);
+    }
+  }
 }
 
 Time Survey::usual_hop() const {

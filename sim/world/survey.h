@@ -19,6 +19,7 @@ class Survey : public Part {
  private:
   [[nodiscard]] bool works(const VirtualNode& node) const;
   void add_delays(const VirtualNode& node, Conditions& conditions) const;
+  void add_strangers(Conditions& conditions) const;
   [[nodiscard]] Time usual_hop() const;
   [[nodiscard]] Time step_cost(const VirtualNode& node) const;
   [[nodiscard]] std::string_view exception_at(const VirtualNode& node) const;
