@@ -1,6 +1,7 @@
 #include "core/node.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "core/base/check.h"
@@ -160,7 +161,9 @@ void Node::Impl::start(Now now, Outputs& out) {
 void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   const bool stood_still = now.mono - now_ > frozen_after;
   // A hypervisor may stop the monotonic clock during a pause, and only correct the wall clock afterwards.
-  const std::int64_t hidden_ms = now.wall.ms - std::exchange(wall_, now.wall).ms - (now.mono - now_).ns / 1'000'000;
+  // A correction in either direction may hide such a pause.
+  const std::int64_t hidden_ms =
+      std::abs(now.wall.ms - std::exchange(wall_, now.wall).ms - (now.mono - now_).ns / 1'000'000);
   const bool may_have_stood_still = hidden_ms > frozen_after.ns / 1'000'000;
   if (std::cmp_greater(hidden_ms, config_.limits.election_timeout_ms / 10)) {
     for (Shard* shard : shards_.held()) shard->replica.suspend_lease(now.mono);
