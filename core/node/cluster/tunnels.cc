@@ -52,6 +52,8 @@ bool Tunnels::may_carry(std::string_view frame) {
     case peer::PeerFrame::kLeadersSought:
     case peer::PeerFrame::kEphemerals:
     case peer::PeerFrame::kRelayed:
+    case peer::PeerFrame::kBlobOffer:
+    case peer::PeerFrame::kBlobHeld:
     case peer::PeerFrame::kBlobPull:
     case peer::PeerFrame::kBlobPiece:
     case peer::PeerFrame::kUploadRelay:

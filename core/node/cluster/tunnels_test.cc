@@ -151,6 +151,8 @@ TEST(Tunnels, raft_and_clock_frames_never_use_a_tunnel) {
   EXPECT_FALSE(Tunnels::may_carry(frame.SerializeAsString()));
   frame.mutable_leads();
   EXPECT_FALSE(Tunnels::may_carry(frame.SerializeAsString())) << "a knock must reach the driver";
+  frame.mutable_blob_offer()->set_shard(1);
+  EXPECT_TRUE(Tunnels::may_carry(frame.SerializeAsString())) << "an upload also needs the replica that a move adds";
 }
 
 TEST(Tunnels, the_drivers_file_frames_follow_the_tunnel) {
