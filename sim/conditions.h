@@ -20,7 +20,7 @@ struct Conditions {
   Time stall = 0;  // before a node handles an input
   // By node. Its round trips can exceed the election timeout, so no majority may depend on it.
   std::vector<bool> is_distant;
-  // The first process has not heard that the second has joined, so it refuses their link.
+  // One of these two processes has not heard of the other's join or new store, so it refuses their link.
   std::set<std::pair<std::uint32_t, std::uint32_t>> strangers = {};
   bool is_slowed = false;          // A fault, and not only the plan's hardware, causes one of the delays.
   bool has_absent_member = false;  // A member of the cluster does not work.

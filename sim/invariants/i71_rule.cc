@@ -7,6 +7,7 @@ namespace {
 
 constexpr Time rounds_to_recover = 8;  // Two votes and a first entry, twice, and the work that has waited for them.
 constexpr Time tunnel_hops = 4;        // from a leader to its majority, the hub, another majority and its leader
+constexpr Time slow_sync = 150 * millisecond;
 
 }  // namespace
 
@@ -144,7 +145,8 @@ ProgressRule::Shards ProgressRule::all_shards() const {
 
 bool ProgressRule::applies(Time began, std::optional<std::uint32_t> node, const Shards& shards) {
   if (!is_steady_since(began) || (node && !conditions_.works[*node])) return false;
-  if (conditions_.has_old_program && !cuts_.empty()) return false;  // It has no tunnels.
+  // An older version has no tunnels, and does not report how long an election would take on its disk.
+  if (conditions_.has_old_program && (!cuts_.empty() || conditions_.sync > slow_sync)) return false;
   const Shards needed = shards.empty() ? all_shards() : shards;
   if (!std::ranges::all_of(needed, [&](ShardId shard) { return is_settled(began, shard); })) return false;
   return shape_.is_cluster() ? has_hub(node, needed) : std::ranges::count(conditions_.works, false) == 0;

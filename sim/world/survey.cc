@@ -10,7 +10,7 @@
 namespace chasqui::sim {
 namespace {
 
-constexpr std::uint32_t strangers_nodes_max = 256;  // All pairs are compared.
+constexpr std::uint32_t strangers_nodes_max = 64;  // All pairs are compared.
 constexpr Time survey_interval = 250 * millisecond;
 constexpr std::int64_t clock_error_ms_max = 4'000;  // Two such clocks still agree (consensus.md, R7).
 constexpr Time backlog_max = 200 * millisecond;     // of inputs that wait for the CPU
@@ -54,13 +54,12 @@ bool Survey::works(const VirtualNode& node) const {
 }
 
 void Survey::add_strangers(Conditions& conditions) const {
-  for (std::uint32_t joined = 0; joined < plan_.nodes; ++joined) {
-    const std::uint32_t other = plan_.process_of(joined);
-    if (!conditions.works[joined] || plan_.is_founder(other)) continue;
-    for (std::uint32_t node = 0; node < plan_.nodes; ++node) {
-      const std::uint32_t process = plan_.process_of(node);
-      if (conditions.works[node] && !world_.stores.is_member(process, other))
-        conditions.strangers.emplace(process, other);
+  for (std::uint32_t one = 0; one < plan_.nodes; ++one) {
+    for (std::uint32_t other = 0; other < one && conditions.works[one]; ++other) {
+      const std::pair processes(plan_.process_of(other), plan_.process_of(one));
+      if (conditions.works[other] && processes.first != processes.second &&
+          !world_.stores.know_each_other(processes.first, processes.second))
+        conditions.strangers.insert(processes);
     }
   }
 }
