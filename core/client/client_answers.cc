@@ -408,6 +408,7 @@ bool ClientImpl::on_search_page(const Request& request, const HistoryPage& page,
     const char why[] = "the server rejected this message but accepted later ones: send it again if you still need it";
     out.happenings.emplace_back(SendRefused{request.conversation, found.ticket, absl::FailedPreconditionError(why)});
   }
+  report_doubted_upload(request.conversation);
   return true;
 }
 
@@ -450,7 +451,10 @@ bool ClientImpl::on_error(MonoTime now, const Request& request, const Error& err
       if (error.code() == PERMISSION_DENIED || error.code() == NOT_FOUND)
         inbox_.on_probe(request.conversation, HistoryPage());
       return true;
-    case Asked::Search: identity_.on_search_error(request.conversation, error, retry_time(now, error)); return true;
+    case Asked::Search:
+      identity_.on_search_error(request.conversation, error, retry_time(now, error));
+      report_doubted_upload(request.conversation);
+      return true;
     case Asked::Marks:
       if (is_retryable(error.code())) {
         receipts_.ask_again(request.conversations);

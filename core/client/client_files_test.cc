@@ -224,6 +224,35 @@ TEST_F(ClientFilesTest, a_message_that_a_copy_of_the_device_has_sent_again_is_no
   EXPECT_THAT(server.texts(chat), ElementsAre("the beach"));
 }
 
+TEST_F(ClientFilesTest, a_restored_device_finds_its_sent_message_although_the_upload_is_refused) {
+  ana.settle();
+  ASSERT_TRUE(ana.send_files(chat, "the beach", {"beach.jpg"}).ok());
+  ASSERT_TRUE(ana.send_files(chat_with(3), "never sent", {"sea.jpg"}).ok());
+  ana.settle();
+  const std::vector<std::string> backup = ana.journal;
+  if (ana.wanted.front().conversation != chat) std::ranges::reverse(ana.wanted);
+  ana.bring();
+  ana.settle();
+  ASSERT_THAT(server.texts(chat), ElementsAre("the beach"));
+  ana.break_connection();
+
+  ModelDevice restored{server, 1, 1};
+  restored.brings_files = false;
+  restored.journal = backup;
+  restored.open();
+  restored.settle();
+  ASSERT_THAT(restored.wanted, SizeIs(2));
+  restored.bring(absl::NotFoundError("the file is gone"));
+  restored.bring(absl::NotFoundError("the file is gone"));
+  restored.settle();
+  ASSERT_THAT(restored.heard<SendAccepted>(), SizeIs(1));
+  EXPECT_EQ(restored.heard<SendAccepted>()[0].conversation, chat);
+  ASSERT_THAT(restored.heard<SendRefused>(), SizeIs(1));
+  EXPECT_EQ(restored.heard<SendRefused>()[0].conversation, chat_with(3));
+  EXPECT_EQ(restored.client->unsent(), 0U);
+  EXPECT_THAT(restored.complaints, IsEmpty());
+}
+
 // An older program knows nothing of the field that holds such a message, and must not take the journal for whole.
 TEST_F(ClientFilesTest, a_journal_tells_older_programs_of_such_messages_as_long_as_there_are_any) {
   const auto has_unreadable = [](const std::vector<std::string>& journal) {

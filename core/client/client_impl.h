@@ -186,6 +186,7 @@ class ClientImpl final : public Client {
   void name_those_due(MonoTime now);
   void want_files(MonoTime now, Outputs& out);
   bool give_up(const ConversationId& conversation, OutboxSeq ticket, absl::Status why);
+  void report_doubted_upload(const ConversationId& conversation);
   void tell_given_up(Outputs& out);
 
   // client_answers.cc: false or an error: malformed, the connection is to be given up.

@@ -127,10 +127,15 @@ void ClientImpl::file_brought(Now now, const FileWanted& file, const absl::Statu
     outbox_.on_file_brought(file.conversation, file.outbox_seq, file.place, *brought, now.mono);
   } else if (is_retryable(static_cast<Code>(brought.status().code()))) {
     outbox_.on_file_delayed(file.conversation, file.outbox_seq, file.place, now.mono);
-  } else {
+  } else if (!outbox_.doubt(file.conversation, {file.outbox_seq, brought.status()})) {
     give_up(file.conversation, file.outbox_seq, brought.status());
   }
   pump(now, out);
+}
+
+void ClientImpl::report_doubted_upload(const ConversationId& conversation) {
+  if (identity_.is_searching()) return;
+  if (auto refusal = outbox_.take_doubted(conversation)) give_up(conversation, refusal->ticket, refusal->why);
 }
 
 bool ClientImpl::give_up(Now now, const ConversationId& conversation, OutboxSeq outbox_seq, Outputs& out) {

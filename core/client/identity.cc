@@ -155,11 +155,23 @@ std::optional<Credentials> Identity::on_persisted() {
 
 // --------------------------------------------------------------------------------------------------------- search
 
+std::optional<ConversationId> Identity::next_to_search() const {
+  if (searching_) return searching_;
+  const std::optional<ConversationId> doubted = outbox_.next_doubted();
+  return doubted ? doubted : outbox_.next_unnumbered();
+}
+
+// A doubted message has not left in this run, so its search need not wait for lost sends.
+MonoTime Identity::search_due() const {
+  const std::optional<ConversationId> conversation = next_to_search();
+  if (search_outstanding_ || !conversation) return MonoTime::never();
+  return outbox_.is_unnumbered(*conversation) ? std::max(search_at_, search_retry_at_) : search_retry_at_;
+}
+
 std::optional<Fetch> Identity::next_search(MonoTime now) {
-  if (search_outstanding_ || now < search_at_) return std::nullopt;
+  if (now < search_due()) return std::nullopt;
   if (!searching_) {
-    searching_ = outbox_.next_unnumbered();
-    if (!searching_) return std::nullopt;
+    searching_ = next_to_search();
     searched_ = outbox_.search_after(*searching_);
   }
   search_outstanding_ = true;
@@ -180,30 +192,28 @@ absl::StatusOr<std::vector<Identity::Found>> Identity::on_search_page(const Conv
     const std::optional<OutboxSeq> ticket = outbox_.found(conversation, event, searched_);
     if (ticket) all.push_back({*ticket, searched_, {event.time_ms()}});
   }
-  if (page.events().empty() || searched_.value() >= page.head()) {
-    for (const OutboxSeq ticket : outbox_.drop_overtaken(conversation)) all.push_back({ticket, Seq(), {}});
-    outbox_.number_from_1(conversation);
-    searching_.reset();
-  }
+  if (!page.events().empty() && searched_.value() < page.head()) return all;
+  searching_.reset();
+  if (!outbox_.is_unnumbered(conversation)) return all;
+  for (const OutboxSeq ticket : outbox_.drop_overtaken(conversation)) all.push_back({ticket, Seq(), {}});
+  outbox_.number_from_1(conversation);
   return all;
 }
 
 void Identity::on_search_error(const ConversationId& conversation, const Error& error, MonoTime retry_at) {
   search_outstanding_ = false;
   if (error.code() == PERMISSION_DENIED || error.code() == NOT_FOUND) {  // nothing of ours can be there
-    outbox_.number_from_1(conversation);
+    if (outbox_.is_unnumbered(conversation)) outbox_.number_from_1(conversation);
     searching_.reset();
     return;
   }
-  search_at_ = std::max(search_at_, retry_at);
+  search_retry_at_ = retry_at;
 }
 
 MonoTime Identity::next_deadline(MonoTime now) const {
   MonoTime next = MonoTime::never();
   if (!next_secret_.empty() && !asked_ && ask_at_ > now) next = ask_at_;
-  if (!search_outstanding_ && search_at_ > now && (searching_ || outbox_.next_unnumbered())) {
-    next = earlier(next, search_at_);
-  }
+  if (const MonoTime due = search_due(); due > now) next = earlier(next, due);
   return next;
 }
 

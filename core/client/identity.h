@@ -73,6 +73,7 @@ class Identity {
   [[nodiscard]] absl::StatusOr<std::vector<Found>> on_search_page(const ConversationId& conversation,
                                                                   const HistoryPage& page);
   void on_search_error(const ConversationId& conversation, const Error& error, MonoTime retry_at);
+  [[nodiscard]] bool is_searching() const { return searching_.has_value(); }
   [[nodiscard]] MonoTime next_deadline(MonoTime now) const;
 
   void replay(const JournalDevice& record);
@@ -83,6 +84,8 @@ class Identity {
  private:
   void become(DeviceId device, const std::string& secret);
   std::uint64_t record_device(bool with_secret);
+  [[nodiscard]] std::optional<ConversationId> next_to_search() const;
+  [[nodiscard]] MonoTime search_due() const;
 
   Journal& journal_;
   Random& random_;
@@ -108,6 +111,7 @@ class Identity {
   Seq searched_;                     // up to where
   bool search_outstanding_ = false;  // a page of searching_ is unanswered
   MonoTime search_at_{};             // no page is asked for before; only grows
+  MonoTime search_retry_at_{};       // after an error
 };
 
 }  // namespace chasqui::client

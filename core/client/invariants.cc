@@ -85,6 +85,7 @@ void Outbox::check_invariants(const Requests& requests) const {
   CHASQUI_ASSERT(unsafe_.empty() || !journal_.is_safe(unsafe_.front().first), "a synced record has woken its lane");
   CHASQUI_ASSERT(in_flight_ == requests.count(Asked::Send), "each message in flight has a request that can time out");
   CHASQUI_ASSERT(files_under_way_.size() <= files_at_once_max, "uploads are bounded");
+  CHASQUI_ASSERT(doubted_.size() <= files_under_way_.size(), "a doubted upload holds up the next one");
   CHASQUI_ASSERT(unfinished_ == 0 || wrote_unfinished_, "the journal holds each unfinished message");
   retries_.check_invariants();
   files_later_.check_invariants();

@@ -137,6 +137,18 @@ class Outbox {
   [[nodiscard]] std::vector<FileToBring> files_to_bring() const;  // all, in the order of their messages
   [[nodiscard]] bool waits_for_file(const ConversationId& conversation, OutboxSeq ticket);
 
+  // outbox_doubts.cc. If the device was restored from a backup, a message in its journal may have been sent long ago.
+  // So when such a message's upload is refused, the history is searched before the user is told.
+  struct RefusedUpload {
+    OutboxSeq ticket;
+    absl::Status why;
+  };
+  // Returns false if the refusal is certain. Otherwise it is kept until take_doubted().
+  [[nodiscard]] bool doubt(const ConversationId& conversation, RefusedUpload refusal);
+  [[nodiscard]] std::optional<ConversationId> next_doubted() const;
+  // Call this after a complete search. Returns nothing if the message was found.
+  [[nodiscard]] std::optional<RefusedUpload> take_doubted(const ConversationId& conversation);
+
   // The number under which it is in flight; 0: it is not.
   [[nodiscard]] OutboxSeq in_flight_number(const ConversationId& conversation, OutboxSeq ticket) const;
   // `again`: it was stored before this attempt came.
@@ -154,6 +166,9 @@ class Outbox {
   void on_history_restored();                                 // what was known of places is void: search from the start
   void rewind(const ConversationId& conversation, Seq last);  // a restored server lacks the events above `last`
   [[nodiscard]] std::optional<ConversationId> next_unnumbered() const;
+  [[nodiscard]] bool is_unnumbered(const ConversationId& conversation) const {
+    return unnumbered_.contains(conversation);
+  }
   [[nodiscard]] Seq search_after(const ConversationId& conversation) const;
   // An unanswered message is this event of this user's own, at `seq`: it is answered. Its ticket; nullopt: none is. One
   // that names people may have left with others than this journal knows: then all else is the same.
@@ -202,7 +217,8 @@ class Outbox {
     bool is_held = false;
     bool may_have_left = false;
     bool is_call_event = false;
-    bool is_amended = false;  // Another entry waits for its answer.
+    bool is_replayed = false;  // An earlier run has queued it.
+    bool is_amended = false;   // Another entry waits for its answer.
     OutboxSeq amends;
     std::vector<std::string> files;         // references
     std::optional<MonoTime> first_file_at;  // when it was there; nullopt: in an earlier life
@@ -248,6 +264,7 @@ class Outbox {
   void resolve_amendments(const ConversationId& conversation, Lane& lane, OutboxSeq target, Seq seq);
   void move_call_events_ahead(const ConversationId& conversation, Lane& lane);
   void release_held(const ConversationId& conversation, Lane& lane);
+  void drop_local(const ConversationId& conversation, OutboxSeq ticket, Seq seq);
   // outbox_files.cc
   void set_unfinished(Entry& entry, bool on);
   void move_up(const ConversationId& conversation, Lane& lane, OutboxSeq from);
@@ -273,6 +290,7 @@ class Outbox {
   bool wrote_unfinished_ = false;          // the journal has a record of such an entry
   std::set<ConversationId> files_wanted_;  // may have a file to bring, and none under way
   std::map<ConversationId, std::pair<OutboxSeq, std::uint32_t>> files_under_way_;  // ticket and place
+  std::map<ConversationId, RefusedUpload> doubted_;                                // Each still counts as under way.
   Timers<ConversationId> files_later_;
   ConversationId last_file_;  // served last
   bool wrote_retracted_ = false;

@@ -42,6 +42,7 @@ void Outbox::restore_entry(const ConversationId& conversation, Entry& entry, con
   entry.number = OutboxSeq(record.outbox_seq());
   entry.set_payload(record.payload().empty() ? record.unfinished() : record.payload());
   entry.is_unnamed = record.is_unnamed();
+  entry.is_replayed = true;
   set_unfinished(entry, record.payload().empty());
   if (entry.is_unfinished) files_wanted_.insert(conversation);
   entry.amends = OutboxSeq(record.amends());

@@ -76,9 +76,10 @@ std::optional<OutboxSeq> Outbox::found(const ConversationId& conversation, const
     return !said.empty() && entry.payload.starts_with(nonce) && but_for_mentions(conversation, entry.payload) == said;
   };
   for (const Entry& entry : it->second.entries) {
-    if (!is_it(entry)) continue;
+    // The server recognizes a numbered message by itself, once it can be sent.
+    if (!(is_unnumbered(conversation) || entry.is_unfinished) || !is_it(entry)) continue;
     const OutboxSeq ticket = entry.ticket;
-    drop(conversation, it->second, ticket, seq);
+    entry.is_unfinished ? drop_local(conversation, ticket, seq) : drop(conversation, it->second, ticket, seq);
     return ticket;
   }
   return std::nullopt;

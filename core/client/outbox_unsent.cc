@@ -45,16 +45,22 @@ void Outbox::withdraw(const ConversationId& conversation, OutboxSeq ticket) {
   CHASQUI_ASSERT(entry != nullptr && !entry->may_have_left, "a message that has left may be stored");
   // A replay tells a withdrawal from a refusal by this flag.
   if (!std::exchange(entry->is_held, true)) record_sent(conversation, *entry);
-  const OutboxSeq number = entry->number;
+  drop_local(conversation, ticket, Seq());
+  wrote_retracted_ = true;
+}
+
+// Drops a message that has not left in this run, so that the following messages take over its number.
+void Outbox::drop_local(const ConversationId& conversation, OutboxSeq ticket, Seq seq) {
+  const OutboxSeq number = find(conversation, ticket)->number;
   Lane& lane = lanes_[conversation];
-  drop(conversation, lane, ticket, Seq());
+  drop(conversation, lane, ticket, seq);
   if (number != OutboxSeq()) move_up(conversation, lane, number);
   if (const auto it = files_under_way_.find(conversation); it != files_under_way_.end() && it->second.first == ticket) {
     files_under_way_.erase(it);
+    doubted_.erase(conversation);
   }
   files_wanted_.insert(conversation);
   ready_.insert(conversation);
-  wrote_retracted_ = true;
 }
 
 // Replaying the target's answer repeats this, so the amendments need no record of their own.
