@@ -191,6 +191,21 @@ TEST(StopsEnd, a_transfer_is_required_unless_two_other_nodes_are_impaired) {
   EXPECT_GT(violations(28 * second, 2, 1), 0U);
 }
 
+TEST(StopsEnd, nodes_that_decline_to_lead_excuse_a_transfer_only_beside_an_injected_fault) {
+  peer::PeerFrame unfit;
+  unfit.mutable_clock()->set_unfit(true);
+  const auto violations = [&](const Fact& other) {
+    return found(33, {},
+                 {{second, LeadChanged{0, ShardId(1), RaftTerm(2), true}},
+                  {27 * second, ControlFrameSent{1, 0, &unfit}},
+                  {28 * second, other},
+                  {30 * second, NodeStopped{0, 0, false}}});
+  };
+  EXPECT_EQ(violations(DiskFilled{.node = 2, .length = 9 * second}), 0U);
+  EXPECT_GT(violations(DiskFilled{.node = 1, .length = 9 * second}), 0U);
+  EXPECT_GT(violations(ControlFrameSent{2, 0, &unfit}), 0U);
+}
+
 TEST(StopsEnd, a_node_that_stops_refuses_all_only_if_the_plan_makes_it) {
   const auto refusing = [](bool rare_branches, std::uint64_t sessions_left) {
     ClusterShape shape;

@@ -2,7 +2,7 @@
 // until then it serves them, if it needs no other for that. A node that stood still meanwhile, or whose disk did, has
 // an excuse, and one whose disk was full may refuse; and nothing is said of what it came to lead in that time, because
 // the others were cut off. A transfer needs one of the shard's two followers to catch up, so it is not required if two
-// other nodes crashed or were slow during the stop.
+// other nodes crashed, were slow, had a full disk or declined to lead during the stop.
 #pragma once
 
 #include <algorithm>
@@ -32,6 +32,10 @@ class StopsEnd : public Invariant {
     if (const auto* filled = fact.get_if<DiskFilled>()) {
       Time& until = full_until_[filled->node];
       until = std::max(until, at + filled->length);
+      return;
+    }
+    if (const auto* sent = fact.get_if<ControlFrameSent>()) {
+      if (sent->frame->clock().unfit() && !stopping_.contains(sent->node)) declined_at_[sent->node] = at;
       return;
     }
     if (const auto* changed = fact.get_if<LeadChanged>(); changed != nullptr && changed->leads) {
@@ -79,12 +83,14 @@ class StopsEnd : public Invariant {
   };
   [[nodiscard]] std::size_t impaired_nodes(Time since) const {
     std::set<std::uint32_t> nodes;
-    for (const auto* times : {&hindered_until_, &crashed_at_}) {
+    for (const auto* times : {&hindered_until_, &crashed_at_, &full_until_}) {
       for (const auto& [node, time] : *times) {
         if (time > since) nodes.insert(node);
       }
     }
-    return nodes.size();
+    // Nodes decline by their own judgment, so all of them count as one, which is not enough for an excuse.
+    const auto declined = [&](const auto& one) { return one.second > since && !nodes.contains(one.first); };
+    return nodes.size() + (std::ranges::any_of(declined_at_, declined) ? 1 : 0);
   }
   static constexpr Time excused = 4 * second;       // all of the stop
   static constexpr std::uint64_t refused_most = 3;  // where nothing is answered
@@ -93,6 +99,7 @@ class StopsEnd : public Invariant {
   std::map<std::uint32_t, Time> hindered_until_;
   std::map<std::uint32_t, Time> crashed_at_;
   std::map<std::uint32_t, Time> full_until_;
+  std::map<std::uint32_t, Time> declined_at_;
   std::map<std::uint32_t, Time> leads_since_;  // the last shard that it came to lead
 };
 
