@@ -7,6 +7,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdio>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -45,6 +46,9 @@ absl::StatusOr<std::int64_t> measure_failover(const Settings& settings, Servers&
     return static_cast<std::size_t>(std::max<std::int64_t>(shards, 0));
   };
   if (leaderless() == 0) return absl::FailedPreconditionError("the last node leads no shard: raise --shards");
+  // The result depends on the time since the last heartbeat, which would otherwise be the same in each run.
+  std::random_device random;
+  devices.io().run_for(std::chrono::milliseconds(random() % 1'000));
   const auto since = Clock::now();
   ::kill(servers.at(survivors).pid(), settings.signal == "STOP" ? SIGSTOP : SIGKILL);
   CHASQUI_TRY(devices.wait(leaderless, "shards did not get a new leader"));
