@@ -132,7 +132,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<ReceiptsTrue>(&model_));
   invariants_.push_back(std::make_unique<Membership>(model_));
   invariants_.push_back(std::make_unique<Strangers>(model_));
-  invariants_.push_back(std::make_unique<RealTime>(&model_));
+  invariants_.push_back(std::make_unique<RealTime>(&model_, limits));
   invariants_.push_back(std::make_unique<CountsRight>(model_));
   invariants_.push_back(std::make_unique<DevicesConverge>(model_));
   invariants_.push_back(std::make_unique<Revoked>(cluster));
@@ -146,7 +146,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<Contract>());
   invariants_.push_back(std::make_unique<BeyondIsNamed>(shape));
   if (cluster) invariants_.push_back(std::make_unique<Levels>());
-  invariants_.push_back(std::make_unique<Theirs>(model_, cluster));
+  invariants_.push_back(std::make_unique<Theirs>(model_, cluster, limits));
   invariants_.push_back(std::make_unique<Arrived>(model_));
   invariants_.push_back(std::make_unique<StopsEnd>(cluster || shape.rare_branches));
   invariants_.push_back(std::make_unique<Healing>(limits, shape));

@@ -2,14 +2,12 @@
 
 #include <algorithm>
 
+#include "sim/node_index.h"
+
 namespace chasqui::sim {
 namespace {
 
 constexpr std::size_t asked_most = 2'000;  // the newest: ids grow
-
-std::uint32_t index_of(std::uint64_t node) {
-  return static_cast<std::uint32_t>(node - 1);
-}
 
 bool is_control_frame(const peer::PeerFrame& frame) {
   return frame.has_clock() || frame.has_leads() || frame.has_leader_news() || frame.has_leaders_sought() ||
@@ -22,18 +20,18 @@ bool is_control_frame(const peer::PeerFrame& frame) {
 void PeerTap::frame_out(const VirtualNode& sender, const PeerSend& send, std::vector<Fact>& facts) {
   // A frame in a tunnel counts once, at its sender.
   const auto carries_own_frame = [this] {
-    return !frame_.tunnel().frame().empty() && index_of(frame_.tunnel().path(0)) == node_;
+    return !frame_.tunnel().frame().empty() && node_index(frame_.tunnel().path(0)) == node_;
   };
   if (!frame_.ParseFromString(send.bytes) ||
       (carries_own_frame() && !carried_.ParseFromString(frame_.tunnel().frame()))) {
     facts.push_back(ContractBroken{node_, "it sent a peer bytes that are no PeerFrame"});
     return;
   }
-  read({node_, index_of(send.to.value()), &frame_, sender.level, sender.store_level}, facts);
+  read({node_, node_index(send.to.value()), &frame_, sender.level, sender.store_level}, facts);
   if (!carries_own_frame()) return;
   if (carried_.has_raft() || carried_.has_clock() || carried_.has_snapshot_chunk())
     facts.push_back(ContractBroken{node_, "it sent a Raft, Clock or snapshot frame through a tunnel"});
-  read({node_, index_of(*frame_.tunnel().path().rbegin()), &carried_, sender.level, sender.store_level}, facts);
+  read({node_, node_index(*frame_.tunnel().path().rbegin()), &carried_, sender.level, sender.store_level}, facts);
 }
 
 void PeerTap::read(ControlFrameSent sent, std::vector<Fact>& facts) {
@@ -92,7 +90,7 @@ void PeerTap::message(const peer::RaftMessage& message, std::vector<Fact>& facts
     if (is_replaced) durable_last = std::min(durable_last, RaftIndex(last.value() - 1));
     facts.push_back(ResultLeft{node_, shard, term, last, durable.term, durable_last});
   } else if (message.has_timeout_now()) {
-    facts.push_back(HandoverBegan{node_, index_of(node_of(ReplicaId(message.to())).value()), shard});
+    facts.push_back(HandoverBegan{node_, node_index(node_of(ReplicaId(message.to())).value()), shard});
   } else if (message.has_vote() && !message.vote().pre_vote()) {
     facts.push_back(
         VoteLeft{node_, ReplicaId(message.from()), shard, term, ReplicaId(message.from()), durable.term, durable.vote});

@@ -85,6 +85,10 @@ std::string segments_folder(ShardId shard) {
   return absl::StrCat("log/", shard.value(), "/");
 }
 
+bool is_bundle_path(std::string_view path) {
+  return path.starts_with("archive/") && !path.ends_with(".index");
+}
+
 std::string files_folder(ShardId shard) {
   return absl::StrCat("files/", shard.value(), "/");
 }

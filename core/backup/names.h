@@ -63,6 +63,7 @@ struct SegmentName {
 [[nodiscard]] std::string chunk_path(std::uint64_t backup, ShardId shard, const std::string& attempt,
                                      std::uint64_t chunk);
 [[nodiscard]] std::string segments_folder(ShardId shard);
+[[nodiscard]] bool is_bundle_path(std::string_view path);
 [[nodiscard]] std::string files_folder(ShardId shard);
 // What the names of all parts of an attachment begin with, given the name or path of one.
 [[nodiscard]] std::string file_stem(const std::string& part);

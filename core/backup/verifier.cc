@@ -189,10 +189,10 @@ void Verifier::summarize(ShardId id) {
     if (!cause) found_.gaps.emplace_back(id, hole);
     has_hole = has_hole || cause.has_value();
   }
+  if (!has_hole) return;
   // Without its index, a damaged bundle has no known extents. A running node may still remember and rely on them.
   for (const Fault& fault : inventory_.faults) {
-    const bool is_bundle = fault.path.starts_with("archive/") && !fault.path.ends_with(".index");
-    if (has_hole && is_bundle) add_item(found_.record, id, fault).set_archive_path(fault.path);
+    if (is_bundle_path(fault.path)) add_item(found_.record, id, fault).set_archive_path(fault.path);
   }
 }
 

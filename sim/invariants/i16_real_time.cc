@@ -58,7 +58,7 @@ void RealTime::see_node(Time at, const Fact& fact) {
     });
     asked_there.erase(floor);
   } else if (fact.is<ClockResumed>()) {
-    lease_may_last_until_ = at + static_cast<Time>(Limits().election_timeout_ms) * millisecond * 6 / 10;
+    lease_may_last_until_ = at + lease_;
     asked_.clear();
   } else if (const auto* over = fact.get_if<SessionOver>()) {
     asked_.erase({over->node, over->session});

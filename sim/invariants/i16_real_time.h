@@ -8,6 +8,7 @@
 
 #include "core/base/hash_index.h"
 #include "sim/invariants/invariant.h"
+#include "sim/invariants/lease_bound.h"
 #include "sim/model/model.h"
 
 namespace chasqui::sim {
@@ -15,13 +16,15 @@ namespace chasqui::sim {
 class RealTime : public Invariant {
  public:
   // Without a model no history of a group is judged: who has left is shown less of it.
-  explicit RealTime(const Model* model = nullptr) : Invariant(16, "real time"), model_(model) {}
+  explicit RealTime(const Model* model = nullptr, const Limits& limits = {})
+      : Invariant(16, "real time"), model_(model), lease_(lease_bound(limits)) {}
   void see(Time at, const Fact& fact) override;
 
  private:
   void see_node(Time at, const Fact& fact);
 
   const Model* model_;
+  Time lease_;
   Time lease_may_last_until_ = 0;
   HashIndex<ConversationId, Seq> answered_;  // the highest `accepted` that left its node
   std::map<std::pair<std::uint32_t, SessionId>, std::map<std::uint64_t, Seq>> asked_;  // by node, session and request

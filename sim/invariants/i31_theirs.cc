@@ -83,7 +83,7 @@ void Theirs::see(Time at, const Fact& fact) {
     writing_told_.erase(writing_told_.lower_bound({session, {}}),
                         writing_told_.lower_bound({{over->node, over->session.next()}, {}}));
   } else if (fact.is<ClockResumed>()) {
-    lease_may_last_until_ = at + static_cast<Time>(Limits().election_timeout_ms) * millisecond * 6 / 10;
+    lease_may_last_until_ = at + lease_;
   } else if (const auto* crashed = fact.get_if<NodeCrashed>()) {
     proven_.erase(proven_.lower_bound({crashed->node, SessionId()}),
                   proven_.lower_bound({crashed->node + 1, SessionId()}));

@@ -13,6 +13,7 @@
 
 #include "core/base/hash_index.h"
 #include "sim/invariants/invariant.h"
+#include "sim/invariants/lease_bound.h"
 #include "sim/invariants/told_event.h"
 #include "sim/model/model.h"
 
@@ -21,7 +22,8 @@ namespace chasqui::sim {
 class Theirs : public Invariant {
  public:
   // `cluster`: what a setting changes is known to all nodes only once they hear of each other.
-  Theirs(const Model& model, bool cluster) : Invariant(31, "only what is theirs"), model_(model), cluster_(cluster) {}
+  Theirs(const Model& model, bool cluster, const Limits& limits = {})
+      : Invariant(31, "only what is theirs"), model_(model), cluster_(cluster), lease_(lease_bound(limits)) {}
   void see(Time at, const Fact& fact) override;
   [[nodiscard]] bool tapped() const override { return true; }
 
@@ -81,6 +83,7 @@ class Theirs : public Invariant {
   std::map<Session, bool> proven_;  // whose first Hello has shown the secret of the device that it names, or not
   std::map<client::ClientFrame::BodyCase, std::string> words_;  // that strangers heard first, by what they asked
   Time now_ = 0;
+  Time lease_;
   Time lease_may_last_until_ = 0;  // of a deposed leader, after a pause that it cannot notice
   struct Read {
     Seq up_to;

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/bounds.h"
 #include "sim/invariants/invariant.h"
+#include "sim/invariants/lease_bound.h"
 
 namespace chasqui::sim {
 
@@ -19,7 +20,7 @@ class CutOff : public Invariant {
   // `process_of`: by node, ascending.
   CutOff(const Limits& limits, std::vector<std::uint32_t> process_of)
       : Invariant(39, "who is cut off answers no reads"),
-        lease_(static_cast<Time>(limits.election_timeout_ms) * millisecond * 6 / 10),
+        lease_(lease_bound(limits)),
         process_of_(std::move(process_of)),
         processes_(process_of_.back() + 1) {}
   void see(Time at, const Fact& fact) override {
@@ -57,7 +58,7 @@ class CutOff : public Invariant {
     Time lease_may_last_until = 0;    // after a pause that its clock has not counted
     std::set<std::tuple<std::uint32_t, SessionId, std::uint64_t>> asked;  // too late; by node, session and request
   };
-  Time lease_;  // half an election timeout, and a little for clocks that drift
+  Time lease_;
   std::vector<std::uint32_t> process_of_;
   std::vector<Process> processes_;
 };

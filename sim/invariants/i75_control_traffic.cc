@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/levels.h"
+#include "sim/node_index.h"
 
 namespace chasqui::sim {
 namespace {
@@ -11,10 +12,6 @@ namespace {
 constexpr Time breaks_count_for = 75 * second;  // a minute, the probation and the drift of a clock
 constexpr Time once_a_second = 900 * millisecond;
 constexpr Time tunnel_opens_within = 6 * second;  // or expires
-
-std::uint32_t node_index(std::uint64_t id) {
-  return static_cast<std::uint32_t>(id - 1);
-}
 
 std::uint64_t map_version_in(const peer::PeerFrame& frame) {
   if (!frame.has_cluster_map()) return frame.clock().map_version();
@@ -84,6 +81,7 @@ bool ControlTraffic::needs_tunnel(Time at, const Peer& peer) {
 // Whether `relay` has had stable links to both nodes for long enough to open a tunnel.
 bool ControlTraffic::can_relay(Time at, std::uint32_t relay, std::uint32_t from, std::uint32_t to) {
   if (!is_undisturbed(at) || to >= nodes_.size()) return false;
+  // Both links of the path must have counted as stable for the whole time that a tunnel may take to open.
   const auto is_stable = [&](std::uint32_t end) {
     return rule_.conditions().works[end] && !needs_tunnel(at - tunnel_opens_within, nodes_[end].peers[relay]) &&
            !needs_tunnel(at - tunnel_opens_within, nodes_[relay].peers[end]);
