@@ -24,21 +24,25 @@ void LogTrim::begin(Now now) {
 }
 
 bool LogTrim::advance(Now now, Shard& shard, Target& target, Outputs& out) {
-  if (target.retained_at == MonoTime::never()) {
-    replica::Outputs outputs;
-    if (shard.replica.trim_log(now, target.index, keeper_.log_kept(shard), outputs)) {
-      shard.trimmed = target.index;
-      target.retained_at = now.mono + floor_awaited_for;
-    }
-    proposals_.take(shard, outputs, out);
-  } else {
-    keeper_.release(now, shard, out);
-  }
-  last_append_ = proposals_.last_append();
+  const auto is_released = [&] {
+    return shard.replica.retained_bytes() == 0 || shard.replica.dropped_index() >= target.index;
+  };
+  const bool is_waiting = target.retained_at != MonoTime::never();
+  if (is_waiting) keeper_.release(now, shard, out);
   shards_.touch(shard.id);
-  if (target.retained_at == MonoTime::never()) return false;
-  if (shard.replica.retained_bytes() == 0 || shard.replica.dropped_index() >= target.index) return true;
-  if (now.mono < target.retained_at) return false;
+  if (is_waiting && !is_released() && now.mono < target.retained_at) return false;
+  // The last step writes again, because a compaction may have released the entries without a write of its own.
+  replica::Outputs outputs;
+  const bool is_written = shard.replica.trim_log(now, target.index, keeper_.log_kept(shard), outputs);
+  proposals_.take(shard, outputs, out);
+  last_append_ = proposals_.last_append();
+  if (!is_written) return false;
+  shard.trimmed = target.index;
+  if (is_released()) return true;
+  if (!is_waiting) {
+    target.retained_at = now.mono + floor_awaited_for;
+    return false;
+  }
   keeper_.count_retained();
   has_retained_ = true;
   return true;
