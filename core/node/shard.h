@@ -174,12 +174,14 @@ struct Shard {
   shard::Machine machine;
   std::unique_ptr<Leading> leading;  // nullptr: another node leads it, or nobody
   CheckedShard check;
-  bool is_held = false;                // its replica counts: else it is being erased, or was (holdings.h)
-  bool is_elected = false;             // replica.leads(), as Liveness last saw it
-  bool is_touched = false;             // it is to have a turn in this step (shards.h)
-  bool doubts_next_flush = false;      // which may be of the state that was erased
-  bool has_stopped = false;            // its replica, and that was noted
-  bool is_damaged = false;             // its rows here are unreadable or wrong, so they are not copied to other nodes
+  bool is_held = false;            // its replica counts: else it is being erased, or was (holdings.h)
+  bool is_elected = false;         // replica.leads(), as Liveness last saw it
+  bool is_touched = false;         // it is to have a turn in this step (shards.h)
+  bool doubts_next_flush = false;  // which may be of the state that was erased
+  bool has_stopped = false;        // its replica, and that was noted
+  bool is_damaged = false;         // its rows here are unreadable or wrong, so they are not copied to other nodes
+  // The followers that need such a copy get no Raft messages until then, so that they can elect another replica.
+  std::map<NodeId, MonoTime> released_followers;
   int prefetch_rounds = 0;             // fetches so far for the entry that is to be applied next (prefetcher.h)
   RaftIndex flushed;                   // its state is durable up to this entry
   RaftIndex trimmed;                   // the last TrimLogs removed its log on disk up to this entry

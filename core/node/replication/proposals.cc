@@ -218,6 +218,8 @@ void Proposals::take(Shard& shard, replica::Outputs& outputs, Outputs& out) {
   for (peer::RaftMessage& message : outputs.messages) {
     // Another may have its node now, and must not be taken for it.
     if (!stores_.stands(shard.id, ReplicaId(message.to()))) continue;
+    const auto released = shard.released_followers.find(node_of(ReplicaId(message.to())));
+    if (released != shard.released_followers.end() && now_ < released->second) continue;
     *peers_.to(node_of(ReplicaId(message.to()))).raft.add_messages() = std::move(message);
   }
   if (!outputs.stopped.ok() && !std::exchange(shard.has_stopped, true)) {

@@ -13,6 +13,11 @@
 #include "core/replica/ingested_row.h"
 
 namespace chasqui {
+namespace {
+
+constexpr Duration follower_released_for = seconds(5);  // enough for an election, and for another if votes are split
+
+}  // namespace
 
 StateTransfer::StateTransfer(const Limits& limits, const Pressure& pressure, Store& store, Random& random,
                              Shards& shards, Rows& rows, Proposals& proposals, ArchiveGate& archive, Arrived arrived)
@@ -45,6 +50,9 @@ void StateTransfer::frame(Now now, NodeId from, peer::PeerFrame& frame, Outputs&
   if (frame.has_snapshot_pull()) {
     const peer::SnapshotPull& pull = frame.snapshot_pull();
     Shard* shard = shards_.find(ShardId(pull.shard()));
+    // While the puller hears this leader, it votes for no replica that could serve it.
+    if (shard != nullptr && shard->is_damaged && shard->replica.leader() == shard->replica.self())
+      shard->released_followers[from] = now.mono + follower_released_for;
     if (shard == nullptr || shard->is_damaged || shard->replica.installing())
       return replica::SnapshotSource::send_elsewhere(from, pull, out);
     rows_.write(*shard);
