@@ -1,5 +1,5 @@
-// The devices that users are looking at, as reported by client.Attention. This is not replicated: if it is lost, a push
-// is sent earlier.
+// The devices that the users of one shard are looking at, as reported by client.Attention. This is not replicated: if
+// it is lost, a push is sent earlier.
 #pragma once
 
 #include <map>

@@ -59,8 +59,8 @@ struct Context {
   std::function<void(Call&, const CallBody&, std::function<void(bool)> done)> start_child = {};
   // Counts a request against polls_max instead of calls_max from now on. Returns false if that limit is reached.
   std::function<bool(Call&)> admit_poll = {};
-  MonoTime next_push{};  // the earliest time at which another push attempt may begin
-  ActiveDevices attention = {};
+  MonoTime next_push{};                             // the earliest time at which another push attempt may begin
+  std::map<ShardId, ActiveDevices> attention = {};  // A former leader has missed reports, so it forgets its own.
   // For each shard that is led here and enforces retention, what its job last found for client.Pong.erase_before_ms.
   std::map<ShardId, std::int64_t> client_cutoffs_ms = {};
   FailedLogins failed_logins{config.limits.failed_login_entries_max};

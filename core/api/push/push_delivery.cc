@@ -64,7 +64,7 @@ struct DueItems {
 DueItems select_due_items(const Call& call, DeviceId device, const records::PushQueue& queue,
                           std::uint64_t seen_version, bool is_permitted, log::FinishPush& finish) {
   const Now now = call.now();
-  const ActiveDevices& attention = call.context.attention;
+  const ActiveDevices& attention = call.context.attention[shard_of(call.caller.id, call.shards())];
   DueItems due;
   for (const records::PushQueue::Item& item : queue.items()) {
     const std::int64_t wait_ms = std::min(item.queued_ms() - now.wall.ms, std::int64_t{0}) + ActiveDevices::lifetime_ms;

@@ -75,6 +75,22 @@ TEST_F(PushDelivery, a_new_leader_repeats_a_push_that_was_in_flight) {
   EXPECT_EQ(pushes[1].chats(0).text(), "lunch?");
 }
 
+TEST_F(PushDelivery, a_leader_that_returns_does_not_wait_for_a_device_that_became_inactive_meanwhile) {
+  const ShardId shard = shard_of(beto.user, world.shards());
+  const std::size_t home = world.leader_of(shard);
+  const Client page = world.connect(home % 3 + 1, beto);
+  world.run_for(seconds(1));
+  set_active(page, true, seconds(1));
+  world.stop(home, true);
+  world.run_for(seconds(4));
+  set_active(page, false, seconds(1));
+  world.stop(home, false);
+  world.run_for(seconds(10));
+  ASSERT_EQ(world.leader_of(shard), home);
+  write(ana, "lunch?", seconds(2));
+  EXPECT_EQ(pushes.size(), 1U);
+}
+
 TEST_F(PushDelivery, a_guest_gets_none_after_the_token_of_its_application_is_revoked) {
   const auto bot = body<api::Account>(call(world, nullptr, create_bot, "handle: 'shop'"));
   const auto token = body<api::Token>(call(world, nullptr, create_token, "user: 'shop' scopes: 'embed'"));

@@ -42,6 +42,7 @@ void ShardJobs::start_due(Shard& shard) {
 
 void ShardJobs::stop(ShardId shard) {
   tasks_.context().client_cutoffs_ms.erase(shard);
+  tasks_.context().attention.erase(shard);
   const auto stopped = jobs_.extract(shard);
   if (!stopped) return;
   for (const auto& [key, job] : stopped.mapped()) {
@@ -80,7 +81,7 @@ std::int64_t ShardJobs::client_cutoff_ms() const {
 }
 
 void ShardJobs::set_attention(Now now, UserId user, DeviceId device, bool is_active) {
-  tasks_.context().attention.set(now.mono, user, device, is_active);
+  tasks_.context().attention[shard_of(user, config_.shards)].set(now.mono, user, device, is_active);
   if (is_active) return;
   const auto& jobs = jobs_[shard_of(user, config_.shards)];
   for (const shard::JobSpec& spec : shard::jobs()) {
