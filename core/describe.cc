@@ -249,6 +249,9 @@ std::string describe(const client::ClientFrame& frame) {
     case client::ClientFrame::kHistory:
       return absl::StrCat(id, "history ", short_id(frame.history().conversation()),
                           " after=", frame.history().after_seq(), " limit=", frame.history().limit());
+    case client::ClientFrame::kSearch:  // The terms are private.
+      return absl::StrCat(id, "search ", short_id(frame.search().conversation()),
+                          " before=", frame.search().before_seq());
     case client::ClientFrame::kHide:
       return absl::StrCat(id, "hide ", short_id(frame.hide().conversation()), " seqs=", frame.hide().first_seq(), "..",
                           frame.hide().last_seq());
@@ -316,6 +319,9 @@ std::string describe(const client::ServerFrame& frame) {
     case client::ServerFrame::kHistory:
       return absl::StrCat(id, "history ", short_id(frame.history().conversation()),
                           " events=", frame.history().events_size(), " head=", frame.history().head());
+    case client::ServerFrame::kSearch:
+      return absl::StrCat(id, "search matches=", frame.search().matches_size(),
+                          " next=", frame.search().next_before_seq());
     case client::ServerFrame::kProfile: return absl::StrCat(id, "profile user=", frame.profile().user());
     case client::ServerFrame::kMarks: return absl::StrCat(id, "marks receipts=", frame.marks().receipts_size());
     case client::ServerFrame::kPong: return absl::StrCat(id, "pong");

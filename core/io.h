@@ -401,6 +401,8 @@ struct Read {  // from a snapshot of the store that holds all writes made before
   ReadId read;
   std::vector<RangeRead> ranges;
   bool is_prefetch = false;  // the ranges are single rows to load into the store's cache; the results may be empty
+  bool is_scan = false;      // It may take milliseconds, so it must delay no other read, nor fill the store's cache.
+  std::shared_ptr<const RowFilter> filter = nullptr;  // for the rows of the first range
 };
 
 // A shard's state on its way to another node: a snapshot of the store that holds all writes made before this output was

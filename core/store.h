@@ -61,6 +61,17 @@ struct RangeRead {
   }
 };
 
+// Examines the rows of a range beside the node's thread, so it must be a pure function. It empties the values that its
+// reader does not need. It keeps every key, so that the reader can still tell how far the range went.
+class RowFilter {
+ public:
+  RowFilter() = default;
+  RowFilter(const RowFilter&) = delete;
+  RowFilter& operator=(const RowFilter&) = delete;
+  virtual ~RowFilter() = default;
+  virtual void apply(std::vector<Row>& rows) const = 0;
+};
+
 struct RangeResult {
   std::vector<Row> rows;
   bool more = false;  // a limit cut it

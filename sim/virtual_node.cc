@@ -66,6 +66,7 @@ ReadDone VirtualNode::serve(const Read& read) const {
     store.load(range.begin);
     done.results.push_back(store.read(range));
   }
+  if (read.filter) read.filter->apply(done.results.front().rows);
   return done;
 }
 

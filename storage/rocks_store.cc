@@ -122,6 +122,16 @@ RangeResult RocksStore::read(const ReadSnapshot& snapshot, const RangeRead& rang
   return *std::move(rows);
 }
 
+RangeResult RocksStore::read_uncached(const ReadSnapshot& snapshot, const RangeRead& range) const {
+  if (range.begin >= range.end || is_one_row(range)) return read(snapshot, range);
+  rocksdb::ReadOptions options;
+  options.snapshot = snapshot.get();
+  options.fill_cache = false;
+  absl::StatusOr<RangeResult> rows = scan_rows(options, range);
+  if (!rows.ok()) rocks_.fail(rows.status());
+  return *std::move(rows);
+}
+
 absl::StatusOr<RangeResult> RocksStore::read_in_bulk(const ReadSnapshot& snapshot, const RangeRead& range) const {
   if (range.begin >= range.end) return RangeResult();
   rocksdb::ReadOptions options;

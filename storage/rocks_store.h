@@ -73,6 +73,8 @@ class RocksStore final : public Store {
   [[nodiscard]] std::shared_ptr<const ReadSnapshot> snapshot_for_scans() const;
 
   [[nodiscard]] RangeResult read(const ReadSnapshot& snapshot, const RangeRead& range) const;
+  // For a search, whose rows would displace those that chat needs.
+  [[nodiscard]] RangeResult read_uncached(const ReadSnapshot& snapshot, const RangeRead& range) const;
   // For scrubs and copies of a shard. It does not fill the cache, and it returns a read error instead of ending the
   // process. Unavailable: the shard has been replaced since the snapshot was taken, or was being replaced then.
   [[nodiscard]] absl::StatusOr<RangeResult> read_in_bulk(const ReadSnapshot& snapshot, const RangeRead& range) const;

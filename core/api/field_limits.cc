@@ -52,6 +52,7 @@ constexpr FieldLimit table[] = {
     {"VoteRequest", "votes", Value, none, bounds::poll_options_max - 1, shared},
     {"TimerRequest", "timer_s", Value, none, bounds::timer_s_max, shared},
     {"HistoryRequest", "before", Value, 1, unbounded},
+    {"MessageSearchRequest", "q", Bytes, none, bounds::search_bytes_max},
     {"EditChatRequest", "mute_for_s", Value, 1, unbounded},
     {"DoNotDisturbRequest", "for_s", Value, 1, unbounded},
     {"QuietHoursRequest", "periods", Items, 1, wire::quiet_periods_max},

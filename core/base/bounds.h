@@ -66,6 +66,8 @@
   X(ack_device_refill_ms, 20, 1)                          \
   X(page_device_burst, 100, 1000000)                      \
   X(page_device_refill_ms, 50, 1)                         \
+  X(search_events_user_burst, 2000000, 1000000000)        \
+  X(search_events_user_per_s, 20000, 1000000000)          \
   X(lookup_user_burst, 50, 1000000)                       \
   X(lookup_user_refill_ms, 300000, 1)                     \
   X(trusted_lookup_user_burst, 2048, 1000000)             \
@@ -213,9 +215,14 @@ constexpr std::uint64_t mentions_max = 50;  // in one message
 // Members that @everyone mentions in one group. Beyond that, a message is delivered without the mention.
 constexpr std::uint64_t everyone_members_burst = 10'240;
 constexpr std::uint64_t everyone_members_per_s = 1'024;
-constexpr std::uint64_t forwards_viral = 5;    // from here on a message goes on to one conversation at a time
-constexpr std::uint64_t pins_max = 3;          // of a conversation
-constexpr std::uint64_t tally_pages_max = 25;  // of history, in one HTTP request for reactions or votes
+constexpr std::uint64_t forwards_viral = 5;              // from here on a message goes on to one conversation at a time
+constexpr std::uint64_t pins_max = 3;                    // of a conversation
+constexpr std::uint64_t tally_pages_max = 25;            // of history, in one HTTP request for reactions or votes
+constexpr std::uint64_t small_page_events_max = 16;      // A History request for no more costs a tenth of a page.
+constexpr std::uint64_t search_scan_events_max = 4'096;  // in one Search request
+constexpr std::uint64_t search_terms_max = 64;
+constexpr std::uint64_t search_bytes_max = 1'024;  // of all terms together
+constexpr std::uint64_t search_users_max = 256;    // likewise
 constexpr std::uint64_t poll_question_bytes_max = 256;
 constexpr std::uint64_t poll_options_min = 2;
 constexpr std::uint64_t poll_options_max = 12;

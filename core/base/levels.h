@@ -86,6 +86,7 @@ constexpr std::uint32_t scim_evictions = 18;    // a SCIM client can remove a me
 constexpr std::uint32_t staged_intents = 18;    // a store can be in the middle of installing a snapshot
 constexpr std::uint32_t retained_logs = 18;     // the log on disk is kept for an absent replica
 constexpr std::uint32_t tunnels = 18;           // nodes without a link exchange requests through other nodes
+constexpr std::uint32_t search = 18;            // leaders search the messages of a conversation
 constexpr std::uint32_t newest = 18;            // that this program applies
 
 }  // namespace chasqui::levels

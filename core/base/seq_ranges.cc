@@ -40,6 +40,17 @@ bool SeqRanges::add(std::uint64_t first, std::uint64_t last) {
   return true;
 }
 
+void SeqRanges::remove(std::uint64_t first, std::uint64_t last) {
+  CHASQUI_ASSERT(first >= 1 && first <= last, "a range has a first and a last seq");
+  std::vector<std::uint64_t> rest;
+  for (std::size_t i = 0; i < ends_.size(); i += 2) {
+    if (ends_[i] < first) rest.insert(rest.end(), {ends_[i], std::min(ends_[i + 1], first - 1)});
+    if (ends_[i + 1] > last) rest.insert(rest.end(), {std::max(ends_[i], last + 1), ends_[i + 1]});
+  }
+  ends_ = std::move(rest);
+  CHASQUI_ASSERT_SLOW(is_valid(), "ranges stay ascending and apart");
+}
+
 void SeqRanges::merge(const SeqRanges& other) {
   for (std::size_t i = 0; i < other.ends_.size(); i += 2) add(other.ends_[i], other.ends_[i + 1]);
 }

@@ -27,6 +27,7 @@ class SeqRanges {
 
   // 1 <= first <= last. True if that is news.
   bool add(std::uint64_t first, std::uint64_t last);
+  void remove(std::uint64_t first, std::uint64_t last);  // 1 <= first <= last
   void merge(const SeqRanges& other);
   void truncate(Seq last);  // removes everything above `last`
   [[nodiscard]] bool contains(Seq seq) const;

@@ -272,6 +272,12 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
     const Rate rate = Rate::per_token_ms(limits_.page_device_burst, limits_.page_device_refill_ms);
     return take_tokens(now.mono, session.pages, LimitId::page_device_burst, rate, "pages requested");
   };
+  // For the requests that a device makes once for each of its conversations.
+  const auto take_tenth_of_page = [&] {
+    const Rate page = Rate::per_token_ms(limits_.page_device_burst, limits_.page_device_refill_ms);
+    const Rate rate{10 * page.burst, page.token_ns / 10};
+    return take_tokens(now.mono, session.pages, LimitId::page_device_burst, rate, "small reads");
+  };
   const Rate ephemerals = Rate::per_token_ms(limits_.ephemeral_device_burst, limits_.ephemeral_device_refill_ms);
   const Requester requester{session.user, session.device, session.kind};
   switch (static_cast<int>(frame.body_case())) {
@@ -303,6 +309,12 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
     case client::ClientFrame::kLookup:
       // Handles can be guessed; who knows an id has met its user, and asks now and then what they are called today.
       return passes(frame.lookup().handle().empty() ? take_page() : rates_.take_lookup(now.mono, requester));
+    case client::ClientFrame::kSearch: return passes(take_tenth_of_page());  // Its leader charges the scan.
+    case client::ClientFrame::kHistory: {
+      const client::History& history = frame.history();
+      const bool is_small = history.limit() != 0 && history.limit() <= bounds::small_page_events_max;
+      return passes(is_small ? take_tenth_of_page() : take_page());
+    }
     case client::ClientFrame::kRenewDevice:
     case client::ClientFrame::kLogout:
     case client::ClientFrame::kPing: return true;

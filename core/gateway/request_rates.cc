@@ -42,6 +42,7 @@ RequestRates::RequestRates(const Limits& limits, const AccountPolicy& policy)
       lookups_(limits.rate_entries_max),
       trusted_lookups_(limits.rate_entries_max),
       group_creations_(limits.rate_entries_max),
+      searches_(limits.rate_entries_max),
       counted_groups_(limits.rate_entries_max) {}
 
 std::optional<RateRefusal> RequestRates::take_send(MonoTime now, const Requester& by, const client::Send& send) {
@@ -125,14 +126,21 @@ std::optional<RateRefusal> RequestRates::take_group_creation(MonoTime now, UserI
   return refusal;
 }
 
+std::optional<RateRefusal> RequestRates::take_search(MonoTime now, UserId user, std::uint64_t events) {
+  const Rate rate = Rate::per_second(limits_.search_events_user_burst, limits_.search_events_user_per_s);
+  return take_tokens(now, searches_.at(user), LimitId::search_events_user_burst, rate, "messages searched", events);
+}
+
 std::uint64_t RequestRates::entries_most() const {
-  return std::max(
-      {devices_.size(), lookups_.size(), trusted_lookups_.size(), group_creations_.size(), counted_groups_.size()});
+  return std::max({devices_.size(), lookups_.size(), trusted_lookups_.size(), group_creations_.size(), searches_.size(),
+                   counted_groups_.size()});
 }
 
 std::uint64_t RequestRates::memory_bytes() const {
   return devices_.size() * (sizeof(DeviceBuckets) + 96) +
-         (lookups_.size() + trusted_lookups_.size() + group_creations_.size() + counted_groups_.size()) * 112;
+         (lookups_.size() + trusted_lookups_.size() + group_creations_.size() + searches_.size() +
+          counted_groups_.size()) *
+             112;
 }
 
 void RequestRates::check_invariants() const {
@@ -140,6 +148,7 @@ void RequestRates::check_invariants() const {
   lookups_.check_invariants();
   trusted_lookups_.check_invariants();
   group_creations_.check_invariants();
+  searches_.check_invariants();
   counted_groups_.check_invariants();
 }
 

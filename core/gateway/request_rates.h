@@ -56,6 +56,7 @@ class RequestRates {
   [[nodiscard]] std::optional<RateRefusal> take_send(MonoTime now, const Requester& by, const client::Send& send);
   [[nodiscard]] std::optional<RateRefusal> take_setting(MonoTime now, const Requester& by, std::uint64_t picture_bytes);
   [[nodiscard]] std::optional<RateRefusal> take_lookup(MonoTime now, const Requester& by);
+  [[nodiscard]] std::optional<RateRefusal> take_search(MonoTime now, UserId user, std::uint64_t events);
   // Undoes a successful take_lookup().
   void refund_lookup(const Requester& by);
 
@@ -84,6 +85,7 @@ class RequestRates {
   BucketTable<UserId> lookups_;
   BucketTable<UserId> trusted_lookups_;
   BucketTable<UserId> group_creations_;
+  BucketTable<UserId> searches_;
   BucketTable<ConversationId> counted_groups_;  // each has one token, which is taken when its creation is counted
 };
 

@@ -225,6 +225,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader, private Tun
   bool read_in_turn(std::vector<RangeRead> ranges, Continuation then, Outputs& out) override {
     return rows_.read_in_turn(std::move(ranges), std::move(then), out);
   }
+  void scan_for(Now now, const Asker& asker, SearchRead scan, Continuation then, Outputs& out) override;  // scans.cc
   [[nodiscard]] bool is_fresh(Now now, const Shard& shard) const override { return FreshReads::is_fresh(now, shard); }
   void wait_until_fresh(Now now, Shard& shard, const Asker& asker, std::function<void(Now, Outputs&)> again,
                         Outputs& out) override {

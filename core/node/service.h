@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -22,6 +23,14 @@
 namespace chasqui {
 
 class Prefetcher;
+
+// A read for a search.
+struct SearchRead {
+  UserId user;
+  std::uint64_t charged_events = 0;  // against the user's `search_events_user_burst`
+  std::vector<RangeRead> ranges = {};
+  std::shared_ptr<const RowFilter> filter = nullptr;  // see Read::filter
+};
 
 class Service {
  public:
@@ -42,6 +51,9 @@ class Service {
   virtual bool read(std::vector<RangeRead> ranges, Continuation then, Outputs& out) = 0;
   // It waits for room instead, before all other reads. False: too many wait.
   virtual bool read_in_turn(std::vector<RangeRead> ranges, Continuation then, Outputs& out) = 0;
+
+  // Like read_for(), but on a worker of its own. The asker is also refused if the user has searched too much.
+  virtual void scan_for(Now now, const Asker& asker, SearchRead scan, Continuation then, Outputs& out) = 0;
 
   // Whether that is certain now. If not, `again` is called when it is, or the asker is sent elsewhere.
   template <class Again>

@@ -171,6 +171,7 @@ void Nodes::carry_out(std::size_t node, Outputs& outputs) {
         if (read->is_prefetch) machine.store.prefetch(range.begin);
         done.results.push_back(machine.store.read(range));
       }
+      if (read->filter) read->filter->apply(done.results.front().rows);
       machine.inputs.push_back(std::move(done));
     } else if (auto* peer = std::get_if<PeerSend>(&output)) {
       const std::size_t to = peer->to.value();

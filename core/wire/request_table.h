@@ -16,6 +16,7 @@ namespace chasqui::wire {
 #define CHASQUI_REQUESTS(X)                                                                      \
   X(kSync, sync, Reads, SessionOrApi, nullptr)                                                   \
   X(kHistory, history, Reads, SessionOrApi, &frame.history().conversation())                     \
+  X(kSearch, search, Reads, SessionOrApi, &frame.search().conversation())                        \
   X(kLookup, look_up, Reads, SessionOrApi, nullptr)                                              \
   X(kDescribeGroup, describe_group, Reads, SessionOrApi, &frame.describe_group().conversation()) \
   X(kPreviewGroup, preview_group, Reads, SessionOrApi, nullptr)                                  \

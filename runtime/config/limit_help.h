@@ -135,8 +135,13 @@ constexpr Help ack_device_refill_ms{"ms per ack", "Refill interval of `ack_devic
 constexpr Help page_device_burst{
     "requests",
     "Burst of Sync, History, Marks, Lookup-by-ID and other read requests per session (not per device, despite the "
-    "name). Excess requests fail with RESOURCE_EXHAUSTED. Over HTTP, `api_token_burst` applies instead."};
+    "name). A Search, or a History request for up to 16 events, counts as a tenth. Excess requests fail with "
+    "RESOURCE_EXHAUSTED. Over HTTP, `api_token_burst` applies instead."};
 constexpr Help page_device_refill_ms{"ms per request", "Refill interval of `page_device_burst`."};
+constexpr Help search_events_user_burst{"events",
+                                        "Burst of events that message searches scan, per user and node. "
+                                        "Excess requests fail with RESOURCE_EXHAUSTED or 429."};
+constexpr Help search_events_user_per_s{"events per second", "Refill rate of `search_events_user_burst`."};
 constexpr Help lookup_user_burst{"lookups",
                                  "Burst of username lookups per stranger and node, over WebSocket and HTTP together. "
                                  "HTTP counts only unknown usernames. On a server with a directory, it applies only to "

@@ -141,7 +141,8 @@ function inputOf({ parameters = [], requestBody }: Operation): Schema {
 }
 
 async function attempt(id: OperationId, value: unknown): Promise<string> {
-  const input = value as { text?: string; link_preview?: { url: string }; user?: string };
+  const input = value as { text?: string; link_preview?: { url: string }; user?: string; q?: string };
+  if (id === 'search_messages') input.q ??= 'hello';
   if (id === 'send_message') input.text ??= input.link_preview?.url ?? 'hi';
   if (id === 'create_report') input.user = other.handle;
   const code = await codeOf(admin.attemptAny(id, input).then(bodyOf));

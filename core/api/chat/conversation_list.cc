@@ -1,4 +1,6 @@
 // The list of the caller's conversations, from their index.
+#include "core/api/chat/conversation_list.h"
+
 #include <algorithm>
 #include <cstdint>
 #include <string>
@@ -20,11 +22,6 @@ namespace chasqui::api {
 namespace {
 
 constexpr char foreign_cursor[] = "the cursor belongs to another list or order: start again without it";
-
-struct IndexPage {
-  std::vector<client::IndexEntry> entries;
-  std::string next;  // the position of the next page; empty on the last one
-};
 
 // Index updates are committed in batches. Waiting for the current batch lets a caller see what it has just sent.
 Task<client::SyncPage> read_index(Call& call, Version below) {
@@ -69,7 +66,30 @@ Task<IndexPage> page_by_recency(Call& call, const std::string& position, std::ui
   co_return page;
 }
 
-// The position is the ID of the last conversation, which no change can move.
+void describe_entry(const ConversationId& id, const client::IndexEntry& entry, UserId self, Conversation& out) {
+  out.set_id(id.str());
+  out.set_is_group(id.is_group());
+  if (!id.is_group()) out.mutable_peer()->set_id(id.other_than(self).value());
+  out.set_last_seq(entry.head());
+  out.set_read_seq(entry.read());
+  out.set_unread(entry.messages() - std::min(entry.messages(), entry.messages_read()));
+  out.set_is_request(entry.gate() == client::REQUEST || entry.is_invitation());
+  out.set_is_blocked(entry.gate() == client::BLOCKED);
+}
+
+Task<> add_nicknames(Call& call, ConversationPage& page) {
+  if (call.caller.row.settings_version() == 0) co_return;
+  const std::string key = keys::settings(shard_of(call.caller.id, call.shards()), call.caller.id);
+  const std::string row = co_await get_row(call, key);
+  const auto settings = decode<client::AccountSettings>(row);
+  for (Conversation& item : *page.mutable_items()) {
+    std::string nickname = wire::find_setting(settings, {wire::nickname_setting, std::to_string(item.peer().id())});
+    if (!nickname.empty()) item.set_nickname(std::move(nickname));
+  }
+}
+
+}  // namespace
+
 Task<IndexPage> page_by_id(Call& call, const std::string& position, std::uint32_t limit) {
   const std::size_t id_bytes = ConversationId().str().size();
   if (!position.empty() && position.size() != id_bytes) co_await call.invalid(foreign_cursor);
@@ -94,30 +114,6 @@ Task<IndexPage> page_by_id(Call& call, const std::string& position, std::uint32_
   }
   co_return page;
 }
-
-void describe_entry(const ConversationId& id, const client::IndexEntry& entry, UserId self, Conversation& out) {
-  out.set_id(id.str());
-  out.set_is_group(id.is_group());
-  if (!id.is_group()) out.mutable_peer()->set_id(id.other_than(self).value());
-  out.set_last_seq(entry.head());
-  out.set_read_seq(entry.read());
-  out.set_unread(entry.messages() - std::min(entry.messages(), entry.messages_read()));
-  out.set_is_request(entry.gate() == client::REQUEST || entry.is_invitation());
-  out.set_is_blocked(entry.gate() == client::BLOCKED);
-}
-
-Task<> add_nicknames(Call& call, ConversationPage& page) {
-  if (call.caller.row.settings_version() == 0) co_return;
-  const std::string key = keys::settings(shard_of(call.caller.id, call.shards()), call.caller.id);
-  const std::string row = co_await get_row(call, key);
-  const auto settings = decode<client::AccountSettings>(row);
-  for (Conversation& item : *page.mutable_items()) {
-    std::string nickname = wire::find_setting(settings, {wire::nickname_setting, std::to_string(item.peer().id())});
-    if (!nickname.empty()) item.set_nickname(std::move(nickname));
-  }
-}
-
-}  // namespace
 
 Task<> list_conversations(Call& call, const ListConversationsRequest& request, ConversationPage& response) {
   const std::string position = co_await decode_cursor(call, request.cursor());

@@ -10,6 +10,8 @@
     200, "Get the pins and the timer of a conversation")                                                               \
   X(list_messages, "GET", "/v1/conversations/{conversation}/messages", MessagesRead, HistoryRequest, EventPage, 200,   \
     "Read the history of a conversation")                                                                              \
+  X(search_messages, "GET", "/v1/search", MessagesRead, MessageSearchRequest, MessageSearchPage, 200,                  \
+    "Search the messages that you can read")                                                                           \
   X(get_message, "GET", "/v1/conversations/{conversation}/messages/{seq}", MessagesRead, MessageRequest, Event, 200,   \
     "Get a message")                                                                                                   \
   X(edit_message, "PATCH", "/v1/conversations/{conversation}/messages/{seq}", MessagesWrite, TextRequest, Accepted,    \

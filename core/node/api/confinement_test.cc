@@ -79,13 +79,14 @@ TEST_F(Confinement, denies_every_route_but_these) {
     world.run_for(milliseconds(100));
     if (world.api_answers.at(input.call).code != client::PERMISSION_DENIED) passed.emplace(route.name);
   }
-  EXPECT_EQ(absl::StrJoin(passed, " "),
-            "accept_chat block_user clear_chat count_reactions count_votes create_report decline_invitation "
-            "delete_chat delete_message delete_push delete_quiet_hours delete_reaction delete_vote edit_chat "
-            "edit_message end_do_not_disturb get_chat get_conversation get_do_not_disturb get_group get_me get_message "
-            "get_profile get_push get_receipts join_group list_conversations list_messages log_out mark_read "
-            "preview_group remove_member send_message send_poll set_do_not_disturb set_push set_quiet_hours "
-            "set_reaction set_vote star_message test_push unblock_user unstar_message");
+  EXPECT_EQ(
+      absl::StrJoin(passed, " "),
+      "accept_chat block_user clear_chat count_reactions count_votes create_report decline_invitation "
+      "delete_chat delete_message delete_push delete_quiet_hours delete_reaction delete_vote edit_chat "
+      "edit_message end_do_not_disturb get_chat get_conversation get_do_not_disturb get_group get_me get_message "
+      "get_profile get_push get_receipts join_group list_conversations list_messages log_out mark_read "
+      "preview_group remove_member search_messages send_message send_poll set_do_not_disturb set_push set_quiet_hours "
+      "set_reaction set_vote star_message test_push unblock_user unstar_message");
 }
 
 TEST_F(Confinement, denies_every_request_but_these) {
@@ -99,10 +100,11 @@ TEST_F(Confinement, denies_every_request_but_these) {
     if (ask(session, frame).error().details().reason() != client::ErrorDetails::CONFINED)
       passed.insert(bodies.field(i)->name());
   }
-  EXPECT_EQ(absl::StrJoin(passed, " "),
-            "ack ask_devices ask_hidden ask_receipts attention change_chat decline_invitation describe_group "
-            "end_device get_settings "
-            "hide history lookup marks ping preview_group renew_device send set_gate set_privacy sync typing watch");
+  EXPECT_EQ(
+      absl::StrJoin(passed, " "),
+      "ack ask_devices ask_hidden ask_receipts attention change_chat decline_invitation describe_group "
+      "end_device get_settings "
+      "hide history lookup marks ping preview_group renew_device search send set_gate set_privacy sync typing watch");
 }
 
 TEST_F(Confinement, an_outsider_looks_like_nobody_until_they_share_a_group) {

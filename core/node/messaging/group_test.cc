@@ -192,6 +192,8 @@ std::optional<client::ClientFrame> request_about(const std::string& kind, const 
     frame.mutable_ack()->set_history_epoch(1);
   } else if (kind == "history") {
     frame = history_frame(50, id, 0);
+  } else if (kind == "search") {
+    frame.mutable_search()->set_conversation(id.str());
   } else if (kind == "marks") {
     frame.mutable_marks()->add_conversations(id.str());
   } else if (kind == "describe_group") {

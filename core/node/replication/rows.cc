@@ -16,6 +16,7 @@ namespace {
 // Written at once: a millisecond's work for the store.
 constexpr std::uint64_t shard_bytes_max = 256 * 1024;
 constexpr std::uint64_t staggered_bytes_min = std::uint64_t{32} * 1024;
+constexpr std::size_t scans_max = 128;    // The worker needs about a second for these.
 constexpr std::int64_t write_slots = 61;  // a prime, because a node may hold only every nth shard
 
 }  // namespace
@@ -94,6 +95,19 @@ bool Rows::read_in_turn(std::vector<RangeRead> ranges, Continuation then, Output
   return true;
 }
 
+bool Rows::has_room_for_scan() const {
+  return scans_.size() < scans_max && !has_no_room();
+}
+
+void Rows::scan(std::vector<RangeRead> ranges, std::shared_ptr<const RowFilter> filter, Continuation then,
+                Outputs& out) {
+  begin(std::move(ranges), std::move(then), out);
+  Read& read = std::get<Read>(out.back());
+  read.is_scan = true;
+  read.filter = std::move(filter);
+  scans_.insert(read.read);
+}
+
 void Rows::begin(std::vector<RangeRead> ranges, Continuation then, Outputs& out) {
   for (const RangeRead& range : ranges) {
     const auto shard = keys::shard_of(range.begin);
@@ -127,6 +141,7 @@ void Rows::done(Now now, ReadDone& in, Outputs& out) {
   if (found == nullptr) return;
   const Continuation then = std::move(*found);
   reads_.erase(in.read);
+  scans_.erase(in.read);
   if (!waiting_.empty()) {
     begin(std::move(waiting_.front().ranges), std::move(waiting_.front().then), out);
     waiting_.pop_front();
@@ -144,6 +159,7 @@ void Rows::check_invariants() const {
   ahead_.check_invariants();
   CHASQUI_ASSERT(bytes == unwritten_bytes_, "what the store lacks is counted");
   CHASQUI_ASSERT(reads_.size() <= limits_.reads_outstanding_max, "one more read is refused");
+  CHASQUI_ASSERT(scans_.size() <= std::min(scans_max, reads_.size()), "scans are bounded, and count as reads");
   CHASQUI_ASSERT(waiting_.empty() || reads_.size() > 0, "a read that waits has its turn when another ends");
 }
 

@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -40,6 +42,9 @@ class Rows {
   bool read(std::vector<RangeRead> ranges, Continuation then, Outputs& out);
   // The same for what nobody asks again soon: it waits for the next read that ends. False: as many wait already.
   bool read_in_turn(std::vector<RangeRead> ranges, Continuation then, Outputs& out);
+  // See Read::is_scan. The caller checks that there is room.
+  [[nodiscard]] bool has_room_for_scan() const;
+  void scan(std::vector<RangeRead> ranges, std::shared_ptr<const RowFilter> filter, Continuation then, Outputs& out);
   // Loads single rows into the store's cache. The caller checks that reads() leaves room.
   void prefetch(std::vector<RangeRead> rows, Continuation then, Outputs& out);
   void done(Now now, ReadDone& in, Outputs& out);
@@ -70,6 +75,7 @@ class Rows {
   std::uint64_t unwritten_bytes_ = 0;
   ReadId last_read_;
   HashIndex<ReadId, Continuation> reads_;
+  std::set<ReadId> scans_;  // among reads_
   std::deque<Waiting> waiting_;
 };
 

@@ -1,6 +1,8 @@
 // What was said in a conversation: of a direct one to its two members, of a group to its members, as far as their
 // intervals go. Everybody else hears the one sentence, in the same number of reads, whether there is such a group or
 // not.
+#include "core/node/requests/history.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -59,25 +61,6 @@ void put_hidden(const shard::VisibleRanges& seen, std::uint64_t from, std::uint6
     from = range.to.value() + 1;
   }
   hide(from, to);
-}
-
-// What happened to an event after `last` is not for who sees no further.
-void forget_later(client::Event& event, std::uint64_t last) {
-  if (event.edited_by() > last) {
-    event.clear_edited_by();
-    event.clear_edits();
-  }
-  if (event.erased_by() > last) event.set_erased_by(last);
-}
-
-// While the clock is unconfirmed, expired messages are not erased, but they are not served either.
-void hide_expired(const ClockGuard& clock, Now now, client::HistoryPage& page) {
-  for (client::Event& event : *page.mutable_events()) {
-    if (event.payload().empty() || !clock.hides(now, event.expires_ms())) continue;
-    event.clear_payload();
-    event.clear_blobs();
-    event.set_expired(true);
-  }
 }
 
 // Call after the page's head is set: a former member must not learn how far the group has gone since.
@@ -150,7 +133,7 @@ void group_events(Service& node, Now now, const Shard& shard, const RequestPtr& 
     } else if (history.newest() && !is_empty) {
       put_hidden(seen, page.events(0).seq(), page.events(page.events_size() - 1).seq(), page);
     }
-    hide_expired(node.clock(), then, page);
+    for (client::Event& event : *page.mutable_events()) hide_expired(node.clock(), then, event);
     node.respond(then, request->asker, std::move(frame), outputs);
   };
   if (reads.empty()) {
@@ -183,6 +166,21 @@ void group_history(Service& node, Now now, Shard& shard, const RequestPtr& reque
 }
 
 }  // namespace
+
+void forget_later(client::Event& event, std::uint64_t last) {
+  if (event.edited_by() > last) {
+    event.clear_edited_by();
+    event.clear_edits();
+  }
+  if (event.erased_by() > last) event.set_erased_by(last);
+}
+
+void hide_expired(const ClockGuard& clock, Now now, client::Event& event) {
+  if (event.payload().empty() || !clock.hides(now, event.expires_ms())) return;
+  event.clear_payload();
+  event.clear_blobs();
+  event.set_expired(true);
+}
 
 void history(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
   const client::History& asked_for = request->frame.history();
@@ -235,7 +233,7 @@ void history(Service& node, Now now, Shard& shard, const RequestPtr& request, Ou
           }
         }
         put_restore_points(row, epoch, page);
-        hide_expired(node.clock(), then, page);
+        for (client::Event& event : *page.mutable_events()) hide_expired(node.clock(), then, event);
         node.respond(then, request->asker, std::move(frame), outputs);
       },
       out);

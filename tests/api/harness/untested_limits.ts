@@ -27,6 +27,9 @@ export const untestedLimits = [
   group_banned_max group_invited_max member_intervals_max payload_overhead_bytes_max`,
   // Only the routes of administrators can reach these. managed_groups_test.ts tries them.
   `automatic_groups_max invitation_groups_max`,
+  // Only a search can reach these, and search_test.ts tries them.
+  `search_events_user_burst search_events_user_per_s search_scan_events_max search_terms_max search_bytes_max
+  search_users_max`,
   // passwords_test.ts tries these on every route that takes a password.
   `login_failure_burst login_failure_refill_ms`,
   // trust_test.ts tries these on every route. They cannot be lower than the limits that they replace.
