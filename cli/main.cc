@@ -92,6 +92,7 @@ int run(int argc, const char* const* argv) {
     case Command::Directory: return chasqui::cli::run_directory(options);
     case Command::Chats: return chasqui::cli::run_chats(options);
     case Command::OrganizeChat: return chasqui::cli::run_organize_chat(options);
+    case Command::Search: return chasqui::cli::run_search(options);
     case Command::Starred: return chasqui::cli::run_starred(options);
     case Command::Doctor: return chasqui::cli::run_doctor(options);
 

@@ -67,6 +67,33 @@ void add_nickname_command(CLI::App& grammar, Options& options) {
   command.add_flag("--remove", options.nickname.removes, "Remove the nickname")->needs(who)->excludes(name);
 }
 
+void add_search_date(CLI::App& command, const char* flag, DayBound bound, std::optional<std::int64_t>& time_ms,
+                     const char* description) {
+  const auto set_time = [flag, bound, &time_ms](const std::string& typed) {
+    const std::optional<WallTime> time = parse_typed_time(typed, bound, now().wall);
+    if (!time) throw CLI::ValidationError(flag, "'" + typed + "' is not a date: use a form such as 2031-01-06 or 7d");
+    time_ms = time->ms;
+  };
+  command.add_option_function<std::string>(flag, set_time, description)->type_name("DATE");
+}
+
+void add_search_command(CLI::App& grammar, Options& options) {
+  CLI::App& command = *add_command(grammar, options, Command::Search, "search", "Search the messages of your chats");
+  SearchOptions& search = options.search;
+  command.add_option("WORDS", options.words, "Words that a message must all contain, regardless of case and accents");
+  command.add_option("--in", options.who, "Search only the chat with this username or group")->type_name("WHO");
+  command.add_option("--from", search.from, "Find only messages from this username")->type_name("WHO");
+  command.add_option("--has", search.has, "Find only photos and videos, other files, links, or mentions of you")
+      ->check(CLI::IsMember({"photos", "media", "files", "links", "mentions"}));
+  add_search_date(command, "--since", DayBound::Beginning, search.since_ms,
+                  "Find only messages from this day or time on");
+  add_search_date(command, "--until", DayBound::End, search.until_ms, "Find only messages up to this day or time");
+  command.add_option("--limit", options.limit, "Print only this many of the newest results (default 50)")
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1'000'000'000}))
+      ->type_name("N");
+  command.add_flag("--all", options.lists_all, "Print all results")->excludes("--limit");
+}
+
 }  // namespace
 
 void add_organizing_commands(CLI::App& grammar, Options& options) {
@@ -95,6 +122,7 @@ void add_organizing_commands(CLI::App& grammar, Options& options) {
   add_seq(add(ChatAction::Unstar, "unstar", "Remove your star from a message"), options);
   add_command(grammar, options, Command::Starred, "starred", "Print your starred messages")
       ->add_option("WHO", options.who, "Username or group (default: all chats)");
+  add_search_command(grammar, options);
   add_nickname_command(grammar, options);
 }
 

@@ -66,6 +66,7 @@ enum class Command {
   OrganizeChat,
   Starred,
   Server,
+  Search,
 };
 
 enum class ChatAction {
@@ -92,6 +93,14 @@ struct ChatOptions {
   bool only_unread = false;
   bool only_groups = false;
   bool lists_archived = false;
+};
+
+// The filters of `chasqui search`.
+struct SearchOptions {
+  std::string from;
+  std::string has;
+  std::optional<std::int64_t> since_ms;
+  std::optional<std::int64_t> until_ms;
 };
 
 struct NicknameOptions {
@@ -214,6 +223,7 @@ struct Options {
   ChatOptions chats;
   QuietOptions quiet;
   NicknameOptions nickname;
+  SearchOptions search;
   AdminOptions admin;
   std::string link;    // an invitation or password reset link, or only its token
   std::string totp;    // a TOTP code or a recovery code

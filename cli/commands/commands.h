@@ -42,6 +42,7 @@ int run_organize_chat(const Options& options);  // mute, archive, star and the o
 int run_quiet(const Options& options);          // dnd, quiet-hours
 int run_nickname(const Options& options);
 int run_starred(const Options& options);
+int run_search(const Options& options);
 int run_doctor(const Options& options);
 
 }  // namespace chasqui::cli

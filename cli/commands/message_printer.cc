@@ -22,7 +22,7 @@ void MessagePrinter::print(const json::object& message) {
     return;
   }
   const auto time_ms = static_cast<std::int64_t>(number_at(message, "time_ms"));
-  if (options_.numbers || options_.command == Command::Starred)
+  if (options_.numbers || options_.command == Command::Starred || options_.command == Command::Search)
     std::printf("%5llu  ", static_cast<unsigned long long>(number_at(message, "seq")));
   std::printf("%s  %s %s%s\n", style_.dim(date_time(time_ms)).c_str(),
               style_

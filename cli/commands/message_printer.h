@@ -1,4 +1,4 @@
-// Prints the messages of `history`, `inbox` and `starred` on stdout, as lines or as JSON (format/event_text.h).
+// Prints the messages of `history` and similar commands on stdout, as lines or as JSON (format/event_text.h).
 #pragma once
 
 #include <boost/json.hpp>

@@ -192,5 +192,24 @@ def nicknames(site: Organization) -> None:
     assert "Tío Beto" in stale.stdout and "may be out of date" in stale.stderr
 
 
+@scenario
+def search(site: Organization) -> None:
+    open_with_chats(site)
+    site.cli("beto", "send", "ana", "Crème for @ana: see example.org")
+    site.cli("ana", "send", "sunday", "I bring the BALL and creme")
+    assert texts(site, "laptop", "search", "ball") == ["who brings the ball?", "I bring the BALL and creme"]
+    assert re.fullmatch(r" +2  \S+ \S+  beto in Sunday football: who brings the ball\?\n", site.cli("ana", "search", "ball", "--from", "@Beto").stdout)
+    assert "ana to beto: two" in site.cli("ana", "search", "two").stdout
+    assert texts(site, "ana", "search", "CREME", "--in", "beto") == texts(site, "ana", "search", "--has", "mentions") == ["Crème for @ana: see example.org"]
+    newest = site.cli("ana", "search", "creme", "--limit", 1, "--since", "yesterday")
+    assert "I bring" in newest.stdout and "Crème" not in newest.stdout and "--all" in newest.stderr
+    assert site.cli("ana", "search", "ball", "--until", "2001-01-01").stderr == "No results.\n"
+    assert "empty" in site.cli("ana", "search", code=2).stderr
+    assert "not a date" in site.cli("ana", "search", "ball", "--since", "soon", code=2).stderr
+    site.cli("ana", "search", "ball", "--in", "nobody", code=1)
+    site.stop(*site.nodes)
+    site.cli("ana", "search", "ball", "--timeout", 1, code=3)
+
+
 if __name__ == "__main__":
     main(organization)
