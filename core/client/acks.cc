@@ -4,7 +4,6 @@
 #include <optional>
 
 #include "core/base/check.h"
-#include "core/base/points.h"
 
 namespace chasqui::client {
 namespace {
@@ -35,15 +34,48 @@ bool Acks::on_confirmed(const ConversationId& conversation, Seq delivered, Seq r
   const auto it = lanes_.find(conversation);
   if (it == lanes_.end()) return false;  // of a conversation of which we never said anything
   Lane& lane = it->second;
+  const Seq ceiling_before = ceiling(conversation, lane);
   const bool news = delivered > lane.delivered_confirmed || read > lane.read_confirmed;
   lane.delivered_confirmed = std::max(lane.delivered_confirmed, delivered);
   lane.read_confirmed = std::max(lane.read_confirmed, read);
-  if (lane.is_confirmed()) {
+  if (!has_news(conversation, lane)) {
     lingering_.clear(conversation);
     repeats_.clear(conversation);
     lane.repeats = 0;
+  } else if (ceiling(conversation, lane) > ceiling_before) {
+    lingering_.set_earlier(conversation, MonoTime());
   }
   return news;
+}
+
+void Acks::on_indexed(const ConversationId& conversation, Seq read) {
+  if (!read) return;
+  lanes_.try_emplace(conversation);
+  on_confirmed(conversation, read, read);
+}
+
+void Acks::on_gap_shrunk(const ConversationId& conversation, MonoTime now) {
+  if (has_news(conversation, lanes_[conversation])) lingering_.set_earlier(conversation, now + linger_);
+}
+
+Seq Acks::ceiling(const ConversationId& conversation, const Lane& lane) const {
+  const auto complete = gaps_ != nullptr ? gaps_->complete_up_to(conversation, lane.delivered_confirmed) : std::nullopt;
+  return std::min(lane.delivered, complete.value_or(lane.delivered));
+}
+
+bool Acks::has_news(const ConversationId& conversation, const Lane& lane) const {
+  const Seq delivered = ceiling(conversation, lane);
+  return delivered > lane.delivered_confirmed || std::min(lane.read, delivered) > lane.read_confirmed;
+}
+
+Ack Acks::ack_of(const ConversationId& conversation, const Lane& lane, HistoryEpoch epoch) const {
+  const Seq delivered = ceiling(conversation, lane);
+  Ack ack;
+  ack.set_conversation(conversation.str());
+  ack.set_delivered_seq(delivered.value());
+  ack.set_read_seq(std::min(lane.read, delivered).value());
+  ack.set_history_epoch(static_cast<std::uint32_t>(epoch.value()));
+  return ack;
 }
 
 void Acks::go_back(const ConversationId& conversation, Seq taken) {
@@ -62,7 +94,7 @@ void Acks::on_connected(MonoTime now) {
   repeats_.clear_all();
   for (auto& [conversation, lane] : lanes_) {
     lane.repeats = 0;
-    if (!lane.is_confirmed() && !CHASQUI_CANARY("read_offline_untold")) lingering_.set(conversation, now);
+    if (!lane.is_confirmed()) lingering_.set(conversation, now);
   }
 }
 
@@ -75,17 +107,17 @@ std::vector<Ack> Acks::take(MonoTime now, bool riding, HistoryEpoch epoch) {
     if (!next) break;
     say(*next, lanes_[*next], now, epoch, out);
   }
+  while (out.size() < at_once_max && !asks_.empty()) {
+    const ConversationId conversation = asks_.extract(asks_.begin()).value();
+    out.push_back(ack_of(conversation, lanes_[conversation], epoch));
+  }
   return out;
 }
 
 void Acks::say(const ConversationId& conversation, Lane& lane, MonoTime now, HistoryEpoch epoch,
                std::vector<Ack>& out) {
-  if (lane.is_confirmed()) return;
-  Ack& ack = out.emplace_back();
-  ack.set_conversation(conversation.str());
-  ack.set_delivered_seq(lane.delivered.value());
-  ack.set_read_seq(lane.read.value());
-  ack.set_history_epoch(static_cast<std::uint32_t>(epoch.value()));
+  if (!has_news(conversation, lane)) return;
+  Ack& ack = out.emplace_back(ack_of(conversation, lane, epoch));
   CHASQUI_ASSERT(lane.read <= lane.delivered, "what was seen was delivered");
   const std::int64_t delay_ms = std::min(repeat_ms << std::min(lane.repeats, 4U), repeat_ms_max);
   const bool may_defer = deferred_wait_.ns > 0 && conversation.is_group() && lane.read <= lane.read_confirmed;
@@ -112,6 +144,16 @@ void Acks::describe(const ConversationId& conversation, JournalMarks& record) co
 Seq Acks::read(const ConversationId& conversation) const {
   const auto it = lanes_.find(conversation);
   return it == lanes_.end() ? Seq() : it->second.read;
+}
+
+Seq Acks::delivered_confirmed(const ConversationId& conversation) const {
+  const auto it = lanes_.find(conversation);
+  return it == lanes_.end() ? Seq() : it->second.delivered_confirmed;
+}
+
+Seq Acks::read_confirmed(const ConversationId& conversation) const {
+  const auto it = lanes_.find(conversation);
+  return it == lanes_.end() ? Seq() : it->second.read_confirmed;
 }
 
 bool Acks::all_confirmed() const {

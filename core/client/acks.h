@@ -8,10 +8,12 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "core/base/ids.h"
 #include "core/base/now.h"
+#include "core/client/gaps.h"
 #include "core/client/timers.h"
 #include "proto/client.pb.h"
 
@@ -30,7 +32,16 @@ class Acks {
   // of zero ends this.
   void accept_deferred_responses(Duration wait) { deferred_wait_ = wait; }
 
-  // All of 1..seq is on this device's disk.
+  // An acknowledgement covers all earlier events, so it stops below a gap that the server's watermark has not passed.
+  // `gaps` must outlive this object.
+  void stop_at(const Gaps& gaps) { gaps_ = &gaps; }
+  void on_gap_shrunk(const ConversationId& conversation, MonoTime now);
+  // Sends one acknowledgement even if it has no news, because the response has the server's watermarks.
+  void ask(const ConversationId& conversation) { asks_.insert(conversation); }
+  // The user's index has this committed read watermark.
+  void on_indexed(const ConversationId& conversation, Seq read);
+
+  // All of 1..seq is on this device's disk, or in a gap.
   void on_taken(const ConversationId& conversation, Seq seq, MonoTime now);
   // The person has seen all of 1..seq, as far as it was delivered. True if that is news.
   bool on_read(const ConversationId& conversation, Seq seq, MonoTime now);
@@ -50,6 +61,8 @@ class Acks {
   void describe(const ConversationId& conversation, JournalMarks& record) const;
   [[nodiscard]] bool all_confirmed() const;
   [[nodiscard]] Seq read(const ConversationId& conversation) const;
+  [[nodiscard]] Seq delivered_confirmed(const ConversationId& conversation) const;
+  [[nodiscard]] Seq read_confirmed(const ConversationId& conversation) const;
   [[nodiscard]] std::vector<ConversationId> conversations() const;
   void check_invariants() const;  // invariants.cc
 
@@ -63,7 +76,12 @@ class Acks {
     [[nodiscard]] bool is_confirmed() const { return delivered_confirmed >= delivered && read_confirmed >= read; }
   };
   void say(const ConversationId& conversation, Lane& lane, MonoTime now, HistoryEpoch epoch, std::vector<Ack>& out);
+  [[nodiscard]] Seq ceiling(const ConversationId& conversation, const Lane& lane) const;
+  [[nodiscard]] bool has_news(const ConversationId& conversation, const Lane& lane) const;
+  [[nodiscard]] Ack ack_of(const ConversationId& conversation, const Lane& lane, HistoryEpoch epoch) const;
 
+  const Gaps* gaps_ = nullptr;
+  std::set<ConversationId> asks_;  // at most one for each conversation with gaps
   Duration linger_;
   Duration group_linger_;
   Duration deferred_wait_;

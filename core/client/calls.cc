@@ -118,8 +118,9 @@ void Calls::on_page(const Context& context, const ConversationId& conversation, 
   };
   call->check_due = MonoTime::never();
   call->checked_at = context.now;
-  const bool is_ringing =
-      record && context.server_time.ms < record->rings_until_ms && std::ranges::none_of(page.events(), is_its_step);
+  const bool may_miss_steps = context.skips_backlogs && page.events().rbegin()->seq() < page.head();
+  const bool is_ringing = record && !may_miss_steps && context.server_time.ms < record->rings_until_ms &&
+                          std::ranges::none_of(page.events(), is_its_step);
   if (is_ringing && record->caller == context.user) cancel_if_abandoned(context, conversation, *record);
   if (!is_ringing || record->caller == context.user || page.gate() == BLOCKED) {
     call->deadline = context.now;
@@ -173,6 +174,11 @@ void Calls::on_signal(const Context& context, const ConversationId& conversation
 
 void Calls::on_connected(MonoTime now) {
   for (Call& call : calls_) call.channel.on_connected(now);
+}
+
+bool Calls::awaits_steps(const ConversationId& conversation) const {
+  return std::ranges::any_of(
+      calls_, [&](const Call& call) { return call.conversation == conversation && !call.state.is_final(); });
 }
 
 void Calls::rewind(const ConversationId& conversation, Seq last) {

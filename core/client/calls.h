@@ -39,6 +39,7 @@ class Calls {
     bool is_quiet = false;  // do-not-disturb is on
     std::function<bool(const ConversationId&)> is_blocked = {};
     std::function<bool(const ConversationId&)> is_request = {};  // The user has not accepted the chat.
+    bool skips_backlogs = false;                                 // An invitation may come after its steps.
   };
 
   explicit Calls(Random& random) : random_(random) {}
@@ -51,6 +52,7 @@ class Calls {
   void on_signal(const Context& context, const ConversationId& conversation, const CallSignal& signal);
   void on_connected(MonoTime now);
   // A restored server lacks the events above `last`.
+  [[nodiscard]] bool awaits_steps(const ConversationId& conversation) const;  // which must come in order
   void rewind(const ConversationId& conversation, Seq last);
 
   // Call these three after every input, in this order. Frames can be taken only while connected.

@@ -39,7 +39,11 @@ ClientImpl::ClientImpl(const Config& config, const Seed& seed)
       inbox_(journal_, random_, config.retry_base, config.retry_cap, config.fetch_events),
       acks_(config.ack_linger, config.is_quiet ? Acks::quiet_group_linger : config.group_ack_linger),
       sync_(journal_),
-      identity_(journal_, random_, outbox_, config_) {}
+      identity_(journal_, random_, outbox_, config_) {
+  inbox_.skip_backlogs(gaps_, config.recent_events,
+                       [this](const ConversationId& id) { return phone_.awaits_steps(id); });
+  acks_.stop_at(gaps_);
+}
 
 // ------------------------------------------------------------------------------------------------------ transport
 
@@ -119,6 +123,7 @@ MonoTime ClientImpl::next_deadline() const {
   if (const MonoTime hidden = hidden_.next_deadline(); hidden > now_) next = earlier(next, hidden);
   if (const MonoTime watch = watching_.next_deadline(); watch > now_) next = earlier(next, watch);
   if (const MonoTime retry = settings_.next_deadline(); retry > now_) next = earlier(next, retry);
+  if (const MonoTime turn = backfill_.next_deadline(); turn > now_) next = earlier(next, turn);
   if (marks_at_ > now_) next = earlier(next, marks_at_);
   next = earlier(next, marks_again_at_);
   if (logging_out_ && logout_at_ > now_) next = earlier(next, logout_at_);
@@ -127,7 +132,7 @@ MonoTime ClientImpl::next_deadline() const {
 
 void ClientImpl::take_what_is_safe(MonoTime now, Outputs& out) {
   std::vector<Received> taken;
-  inbox_.on_persisted(taken);
+  if (inbox_.on_persisted(taken)) backfill_.wake();
   for (Received& received : taken) {
     const ConversationId conversation = received.conversation;
     const Seq seq(received.event.seq());
@@ -135,6 +140,7 @@ void ClientImpl::take_what_is_safe(MonoTime now, Outputs& out) {
     if (UserId(received.event.sender()) == identity_.credentials().user && receipts_.on_own_event(conversation, seq)) {
       marks_dirty_.insert(conversation);
     }
+    backfill_.on_event(conversation, received.event);
     progress(conversation);
     count(conversation, received.event, false, out);
     if (config_.takes_calls) phone_.on_event(call_context(now), conversation, received.event);
@@ -160,6 +166,7 @@ void ClientImpl::forget_session(MonoTime now, Outputs& out) {
   unserved_since_ = MonoTime::never();
   outbox_.on_connection_lost();
   inbox_.on_connection_lost();
+  backfill_.on_connection_lost();
   sync_.on_connection_lost();
   identity_.on_connection_lost();
   hidden_.on_connection_lost();
@@ -335,6 +342,7 @@ void ClientImpl::say_sends_and_fetches(MonoTime now) {
   }
   if (auto search = identity_.next_search(now)) request_history(now, Asked::Search, *search);
   while (auto fetch = inbox_.next_fetch(now)) request_history(now, Asked::Fetch, *fetch);
+  request_backfill(now);
 }
 
 ClientFrame& ClientImpl::frame(std::uint64_t request_id) {

@@ -10,7 +10,8 @@
 //   - `happenings`: tell the application. Received comes exactly once for each event over the journal's whole life, in
 //     order of seq in each conversation, and only for what is persisted; what was withheld from this user is passed
 //     over. The one exception: what was persisted just before a crash, so that persisted() was never said, is among
-//     not_shown() of the next life instead.
+//     not_shown() of the next life instead. With Config::recent_events, the events of a Skip come as Backfilled
+//     instead.
 //
 // The OutboxSeq that send() returns and that SendAccepted and SendRefused name counts 1, 2, 3, ... per conversation
 // over the journal's life. It is the number on the wire (and in the Event) until the device is renewed (DeviceChanged);
@@ -216,6 +217,25 @@ struct ChatChanged {
   bool is_hide = false;       // The refused change was to hide messages.
 };
 
+// The client has passed over these events to reach the newest ones (Config::recent_events). Received omits them.
+struct Skip {
+  ConversationId conversation;
+  Seq first;
+  Seq last;
+  LogTime next_time;  // of the event after `last`; 0 if that is withheld
+};
+
+// All readable events from `first` to `last`, which were skipped. The owner stores them durably, and then calls
+// Client::mark_backfilled(). Pages come newest first, and may come again. None has the content of a message whose
+// deletion was Received before.
+struct Backfilled {
+  std::uint64_t ticket = 0;
+  ConversationId conversation;
+  Seq first;
+  Seq last;
+  std::vector<Event> events;  // ascending
+};
+
 struct Outputs {
   std::vector<std::string> persist;   // journal records (client.JournalRecord), in order, to be synced
   std::vector<std::string> send;      // serialized client.ClientMessage each
@@ -231,6 +251,8 @@ struct Outputs {
   std::optional<Quiet> quiet = {};            // Client::quiet() has changed
   std::vector<CallUpdate> call_updates = {};  // in order
   bool settings_changed = false;              // Client::settings() has another version
+  std::vector<Skip> skips = {};               // Handle them before `happenings`.
+  std::vector<Backfilled> backfills = {};     // Handle them after `happenings`.
 };
 
 class Client {
@@ -363,6 +385,21 @@ class Client {
   virtual std::uint64_t history(Now now, const ConversationId& conversation, Seq after, std::uint32_t limit,
                                 bool newest, Outputs& out) = 0;
   virtual void log_out(Now now, Outputs& out) = 0;
+
+  // For Config::recent_events. The client always backfills the events that no device of the user has acknowledged, and
+  // those that can modify stored ones. It sends no receipt for a message before it has that message.
+  virtual void mark_backfilled(Now /*now*/, std::uint64_t /*ticket*/, Outputs& /*out*/) {}
+  // Whether it also backfills older history. It begins with false.
+  virtual void extend_history(Now /*now*/, bool /*is_extending*/, Outputs& /*out*/) {}
+  // The user is looking at this conversation, so its events come first.
+  virtual void prefer(Now /*now*/, const ConversationId& /*conversation*/, Outputs& /*out*/) {}
+  // Restores a gap that the owner knows of. An older version drops the gaps when it compacts the journal.
+  virtual void mark_missing(Now /*now*/, const ConversationId& /*conversation*/, Seq /*first*/, Seq /*last*/,
+                            Outputs& /*out*/) {}
+  // The skipped events that have not been backfilled.
+  [[nodiscard]] virtual SeqRanges gaps(const ConversationId& /*conversation*/) const { return {}; }
+  // How far the user has read, on this device or as the server has confirmed to it.
+  [[nodiscard]] virtual Seq read_mark(const ConversationId& /*conversation*/) const { return {}; }
 
   // What the journal says.
   [[nodiscard]] virtual bool is_connected() const = 0;  // Hello was answered

@@ -129,6 +129,7 @@ bool ClientImpl::on_unasked(MonoTime now, const ServerFrame& frame, Outputs& out
     clock_.on_log_time({now, own_wall_}, frame.push().event().time_ms());
     const bool is_repeated = Seq(frame.push().event().seq()) <= inbox_.taken(*conversation);
     if (!inbox_.on_event(*conversation, frame.push().event()).ok()) return false;
+    inbox_.prefer(*conversation);
     count(*conversation, frame.push().event(), is_repeated, out);
     return true;
   }
@@ -165,10 +166,14 @@ bool ClientImpl::on_answer(MonoTime now, const Request& request, const ServerFra
       note_own_events(request.conversation, frame.history());
       const Seq before = inbox_.taken(request.conversation);
       const bool ok = inbox_.on_page(request.conversation, frame.history(), now).ok();
+      report_skips(out);
       on_position_checked(request.conversation, before, out);
       progress(request.conversation);
       return ok;
     }
+    case Asked::Backfill:
+      return frame.history().conversation() == request.conversation.str() &&
+             on_backfill_page(now, frame.history(), out);
     case Asked::Probe:
       if (frame.has_history()) inbox_.on_probe(request.conversation, frame.history());
       return frame.has_history();
@@ -287,6 +292,7 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
   settings_.on_hello(hello.is_link() ? 0 : hello.settings_version(), out);
   if (started->restored) {
     inbox_.verify_all(sync_.epoch());
+    backfill_.abandon_page();
     forget_server_state();
     hidden_.on_history_restored();
     hidden_.take_changes(out.chat_changes);
@@ -304,6 +310,7 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
     receipts_.on_late_event(conversation, seq);
   }
   acks_.on_connected(now);
+  for (const auto& [conversation, ranges] : gaps_.all()) ask_for_watermark(conversation);
   marks_at_ = marks_again_at_ = now;
   return true;
 }
@@ -336,6 +343,7 @@ void ClientImpl::follow(const std::vector<Known>& known, Outputs& out) {
     // Whether it was heard before or not: a Head is not journaled, and the version about to be is that of this page.
     if (auto record = unread_.take_unrecorded(entry.conversation)) journal_.write(*record);
     on_own_read(entry.conversation, entry.read, out);
+    if (config_.recent_events != 0 && entry.version) acks_.on_indexed(entry.conversation, entry.read);
   }
 }
 
@@ -447,6 +455,11 @@ bool ClientImpl::on_error(MonoTime now, const Request& request, const Error& err
       progress(request.conversation);
       return true;
     }
+    case Asked::Backfill:
+      // A group that was erased, or that has forgotten a former member, has nothing left to read.
+      if (error.code() == PERMISSION_DENIED || error.code() == NOT_FOUND) return on_backfill_page(now, {}, out);
+      backfill_.on_error(error, now);
+      return true;
     case Asked::Probe:
       if (error.code() == PERMISSION_DENIED || error.code() == NOT_FOUND)
         inbox_.on_probe(request.conversation, HistoryPage());

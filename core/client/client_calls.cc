@@ -22,7 +22,8 @@ Calls::Context ClientImpl::call_context(MonoTime now) const {
           .is_connected = is_connected(),
           .is_quiet = time.ms < quiet_.until_ms(),
           .is_blocked = [this](const ConversationId& conversation) { return gate(conversation) == BLOCKED; },
-          .is_request = [this](const ConversationId& conversation) { return gate(conversation) == REQUEST; }};
+          .is_request = [this](const ConversationId& conversation) { return gate(conversation) == REQUEST; },
+          .skips_backlogs = config_.recent_events != 0};
 }
 
 void ClientImpl::advance_calls(MonoTime now, Outputs& out) {

@@ -8,6 +8,7 @@
 // server says; client_receipts.cc: of marks. client_journal.cc: the journal.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -17,6 +18,7 @@
 #include <vector>
 
 #include "core/client/acks.h"
+#include "core/client/backfill.h"
 #include "core/client/calls.h"
 #include "core/client/client.h"
 #include "core/client/gates.h"
@@ -109,6 +111,14 @@ class ClientImpl final : public Client {
   std::uint64_t history(Now now, const ConversationId& conversation, Seq after, std::uint32_t limit, bool newest,
                         Outputs& out) override;
   void log_out(Now now, Outputs& out) override;
+  void mark_backfilled(Now now, std::uint64_t ticket, Outputs& out) override;
+  void extend_history(Now now, bool is_extending, Outputs& out) override;
+  void prefer(Now now, const ConversationId& conversation, Outputs& out) override;
+  void mark_missing(Now now, const ConversationId& conversation, Seq first, Seq last, Outputs& out) override;
+  [[nodiscard]] SeqRanges gaps(const ConversationId& conversation) const override { return gaps_.of(conversation); }
+  [[nodiscard]] Seq read_mark(const ConversationId& conversation) const override {
+    return std::max(acks_.read(conversation), acks_.read_confirmed(conversation));
+  }
 
   [[nodiscard]] bool is_connected() const override { return link_.state() == Link::State::Live; }
   [[nodiscard]] MonoTime unserved_since() const override { return unserved_since_; }
@@ -216,6 +226,14 @@ class ClientImpl final : public Client {
   void accepted(const ConversationId& conversation, OutboxSeq ticket, Seq seq, LogTime time, Outputs& out,
                 bool recipient_is_suspended = false);
 
+  // client_backfill.cc
+  void resume_backfill();
+  absl::Status replay_gaps(const ConversationId& conversation, const JournalGaps& record);
+  void report_skips(Outputs& out);
+  void ask_for_watermark(const ConversationId& conversation);
+  void request_backfill(MonoTime now);
+  [[nodiscard]] bool on_backfill_page(MonoTime now, const HistoryPage& page, Outputs& out);
+
   // client_calls.cc
   [[nodiscard]] Calls::Context call_context(MonoTime now) const;
   void advance_calls(MonoTime now, Outputs& out);
@@ -240,8 +258,10 @@ class ClientImpl final : public Client {
   LoginRefusals refusals_;
   Requests requests_;
   Outbox outbox_;
+  Gaps gaps_{journal_};
   Inbox inbox_;
   Acks acks_;
+  Backfill backfill_{gaps_, inbox_, acks_, random_, config_};
   Receipts receipts_{UserId()};
   Unread unread_;
   SyncRun sync_;

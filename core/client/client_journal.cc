@@ -28,6 +28,7 @@ absl::Status ClientImpl::open(const Credentials& credentials, const std::vector<
     }
     if (absl::Status status = replay(record); !status.ok()) return status;
   }
+  resume_backfill();
   return identity_.adopt(credentials);
 }
 
@@ -47,6 +48,7 @@ std::string_view conversation_of(const JournalRecord& record) {
     case JournalRecord::kHidden: return record.hidden().conversation();
     case JournalRecord::kGate: return record.gate().conversation();
     case JournalRecord::kCounts: return record.counts().conversation();
+    case JournalRecord::kGaps: return record.gaps().conversation();
     case JournalRecord::kDevice:
     case JournalRecord::kRenewal:
     case JournalRecord::kGeneration:
@@ -90,6 +92,7 @@ absl::Status ClientImpl::replay(const JournalRecord& record) {
   }
   if (record.has_sent()) return outbox_.replay(*conversation, record.sent());
   if (record.has_hidden()) return hidden_.replay(*conversation, record.hidden());
+  if (record.has_gaps()) return replay_gaps(*conversation, record.gaps());
   if (record.has_gate()) gates_.replay(*conversation, record.gate());
   if (record.has_counts()) unread_.replay(*conversation, record.counts());
   if (record.has_answered()) {
@@ -137,6 +140,7 @@ std::vector<std::string> ClientImpl::compacted() const {
   link_.compact(records);
   outbox_.compact(records);
   inbox_.compact(records);
+  gaps_.compact(records);
   hidden_.compact(records);
   if (quiet_.version() != 0) *records.emplace_back().mutable_quiet() = quiet_;
   if (settings().version() != 0) *records.emplace_back().mutable_settings() = settings();

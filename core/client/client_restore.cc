@@ -41,6 +41,7 @@ void ClientImpl::on_position_checked(const ConversationId& conversation, Seq bef
 // The journal's replay repeats this, so it writes no record.
 void ClientImpl::rewind(const ConversationId& conversation, Seq last) {
   acks_.go_back(conversation, last);
+  gaps_.truncate(conversation, last);
   receipts_.rewind(conversation, last);
   hidden_.rewind(conversation, last);
   outbox_.rewind(conversation, last);

@@ -92,6 +92,7 @@ bool Inbox::has_room(std::uint64_t share) const {
 void Inbox::take(const ConversationId& conversation, Lane& lane, const Event& event) {
   CHASQUI_ASSERT(event.seq() == lane.journaled.value() + 1, "events are taken without a gap");
   lane.trail.add(event);
+  lane.is_chain_checked = true;
   if (event.withheld()) {  // it is for nobody to see, and its place is taken
     CHASQUI_MARK("withheld_passed");
     note_erasure(lane, event);
@@ -138,7 +139,8 @@ void Inbox::forget(Lane& lane, Seq seq) {
   lane.above_gap.erase(it);
 }
 
-void Inbox::on_persisted(std::vector<Received>& out) {
+bool Inbox::on_persisted(std::vector<Received>& out) {
+  bool has_passed = false;
   while (!unsynced_.empty() && journal_.is_safe(unsynced_.front().record)) {
     const Unsynced& next = unsynced_.front();
     Lane& lane = lanes_[next.conversation];
@@ -151,8 +153,10 @@ void Inbox::on_persisted(std::vector<Received>& out) {
     }
     lane.taken = next.seq;
     unsynced_bytes_ -= next.bytes;
+    has_passed = has_passed || next.is_hidden;
     unsynced_.pop_front();
   }
+  return has_passed;
 }
 
 void Inbox::mark_shown(const ConversationId& conversation, Seq seq) {

@@ -7,7 +7,8 @@
 // Invariants: (1) Received comes for taken + 1 only, once its record is synced; (2) what comes again changes nothing;
 // (3) what comes above a gap is buffered if there is room, else forgotten: the gap and all above are fetched from the
 // history; what a group's history says to be hidden, and an event that is withheld, is passed over like what was taken;
-// (4) an event whose payload does not fit its digest is never taken.
+// (4) an event whose payload does not fit its digest is never taken; (5) a backlog that is skipped counts as taken, and
+// is recorded in Gaps first (inbox_skip.cc).
 //
 // Bounds: 256 events above a gap per conversation, 4,096 and 16 MiB in all; 4,096 events and 16 MiB not yet synced; 8
 // fetches outstanding; 262,144 conversations. At a bound nothing is lost: it is fetched later. Events taken and not yet
@@ -16,6 +17,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -28,6 +30,7 @@
 #include "core/base/random.h"
 #include "core/client/chain_trail.h"
 #include "core/client/client.h"
+#include "core/client/gaps.h"
 #include "core/client/journal.h"
 #include "core/client/requests.h"
 #include "core/client/timers.h"
@@ -58,6 +61,13 @@ class Inbox {
   Inbox(Journal& journal, Random& random, Duration retry_base, Duration retry_cap, bool fetch)
       : journal_(journal), random_(random), retry_base_(retry_base), retry_cap_(retry_cap), fetch_(fetch) {}
 
+  // See Config::recent_events. `gaps` must outlive the inbox. It skips nothing while `needs_order` is true.
+  void skip_backlogs(Gaps& gaps, std::uint32_t recent_events, std::function<bool(const ConversationId&)> needs_order);
+  [[nodiscard]] std::vector<Skip> take_skips() { return std::exchange(skips_, {}); }
+  void prefer(const ConversationId& conversation);  // If backlogs are skipped, its fetch comes next.
+  void on_backfilled_deletion(const ConversationId& conversation, const Event& deletion);
+  [[nodiscard]] bool has_queued_fetches() const { return !queue_.empty(); }
+
   // An event, pushed or of a page. InvalidArgument: it is malformed, or not what its digest says; nothing is taken.
   absl::Status on_event(const ConversationId& conversation, const Event& event);
   void note_head(const ConversationId& conversation, Seq head);
@@ -72,8 +82,8 @@ class Inbox {
   void on_connected();
   void on_connection_lost();
 
-  // Everything that has become safe is taken, and handed to the application.
-  void on_persisted(std::vector<Received>& out);
+  // Everything that has become safe is taken, and handed to the application. Returns true if a range was passed over.
+  bool on_persisted(std::vector<Received>& out);
   void mark_shown(const ConversationId& conversation, Seq seq);
 
   // What a deletion erases, or whose time is over by the server's clock, goes from what is kept here at once, and from
@@ -129,9 +139,11 @@ class Inbox {
     std::map<Seq, Event> above_gap;  // came early; all above `journaled`
     std::deque<Event> kept;          // shown + 1 .. journaled, less what is hidden
     ChainTrail trail;
-    std::uint32_t failures = 0;  // fetches in a row that brought nothing; doubles the delay
-    bool fetching = false;       // a page is unanswered; never together with `queued`
-    bool queued = false;         // it is in queue_
+    std::uint32_t failures = 0;     // fetches in a row that brought nothing; doubles the delay
+    bool fetching = false;          // a page is unanswered; never together with `queued`
+    bool queued = false;            // it is in queue_
+    bool is_skipping = false;       // The outstanding fetch asks for the newest events.
+    bool is_chain_checked = false;  // An event of this connection has continued the trail.
   };
   struct Unsynced {
     std::uint64_t record = 0;
@@ -158,12 +170,19 @@ class Inbox {
   void retry(const ConversationId& conversation, Lane& lane, MonoTime now, std::uint32_t retry_after_ms);
   void verify(const ConversationId& conversation, Lane& lane, const HistoryPage& page, MonoTime now);
   void go_back(Lane& lane, Seq last);
+  [[nodiscard]] std::uint64_t recent_share() const;
+  [[nodiscard]] std::optional<Fetch> skipping_fetch(const ConversationId& conversation, Lane& lane);
+  void skip_to(const ConversationId& conversation, Lane& lane, const Event& first);
 
   Journal& journal_;
   Random& random_;
   Duration retry_base_;
   Duration retry_cap_;
   bool fetch_;
+  Gaps* gaps_ = nullptr;
+  std::uint64_t recent_events_ = 0;
+  std::function<bool(const ConversationId&)> needs_order_;
+  std::vector<Skip> skips_;  // of the page that is being taken
   std::map<ConversationId, Lane> lanes_;
   std::set<ConversationId> behind_;                 // want a fetch, whether they wait for it or not
   std::map<ConversationId, ForkSearch> verifying_;  // their heads are in doubt after a restore (R14)

@@ -52,6 +52,7 @@ std::optional<Fetch> Inbox::next_fetch(MonoTime now) {
     if (const auto search = verifying_.find(conversation); search != verifying_.end()) {
       return Fetch{conversation, search->second.below(), search->second.limit(), true};
     }
+    if (const std::optional<Fetch> skipping = skipping_fetch(conversation, lane)) return skipping;
     return Fetch{conversation, lane.journaled, static_cast<std::uint32_t>(limit)};
   }
   return std::nullopt;
@@ -72,10 +73,17 @@ absl::Status Inbox::on_page(const ConversationId& conversation, const HistoryPag
     verify(conversation, lane, page, now);
     return absl::OkStatus();
   }
+  if (lane.is_skipping && needs_order_(conversation)) {
+    lane.failures = 0;
+    want(conversation, lane);
+    return absl::OkStatus();
+  }
   lane.trail.note_restore_point(page);
   const Seq before = lane.journaled;
+  if (lane.is_skipping && !page.events().empty()) skip_to(conversation, lane, page.events(0));
   int hidden = 0;
   for (const Event& event : page.events()) {
+    if (lane.is_skipping && Seq(event.seq()) <= before) continue;
     if (absl::Status status = pass_hidden(conversation, lane, page, hidden); !status.ok()) return status;
     if (event.seq() > lane.journaled.value() + 1 && has_room(1)) {
       return absl::InvalidArgumentError(absl::StrCat("a history page of conversation ", conversation.hex(),
@@ -91,6 +99,7 @@ absl::Status Inbox::on_page(const ConversationId& conversation, const HistoryPag
   if (lane.journaled > before || !wants(conversation, lane) || !has_room(2)) {
     lane.failures = 0;
     want(conversation, lane);
+    if (!lane.is_skipping) prefer(conversation);  // It has checked the chain, and keeps its turn.
   } else {
     retry(conversation, lane, now, 0);
   }
@@ -170,7 +179,7 @@ void Inbox::on_connected() {
 void Inbox::on_connection_lost() {
   for (auto& [conversation, lane] : lanes_) {
     if (lane.expected > lane.head) lane.head = lane.expected;  // its push will not come any more
-    lane.fetching = lane.queued = false;
+    lane.fetching = lane.queued = lane.is_chain_checked = false;
     lane.failures = 0;
     if (wants(conversation, lane)) behind_.insert(conversation);
   }

@@ -39,6 +39,8 @@ void ClientImpl::check_invariants() const {
   requests_.check_invariants();
   outbox_.check_invariants(requests_);
   inbox_.check_invariants(requests_);
+  gaps_.check_invariants();
+  backfill_.check_invariants(requests_);
   acks_.check_invariants();
   sync_.check_invariants(requests_);
   identity_.check_invariants(requests_);

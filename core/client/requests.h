@@ -21,6 +21,7 @@ enum class Asked : std::uint8_t {
   Sync,
   Fetch,
   Probe,
+  Backfill,
   Search,
   Marks,
   Lookup,

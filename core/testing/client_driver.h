@@ -23,15 +23,21 @@ class ClientDriver {
         observe_(std::move(observe)),
         journal_(std::move(journal)) {}
 
+  // These apply from the next start().
+  std::uint32_t recent_events = 0;
+  bool extends_history = true;
+
   // Like a killed program, it keeps only its journal.
   void start(Nodes& world, bool is_online) {
     hang_up(world);
     if (client_ && random_.below(2) == 0) journal_ = client_->compacted();
     client::Config config;
     config.retry_cap = seconds(1);
+    config.recent_events = recent_events;
     client_ = client::Client::open(credentials_, config, random_.seed(), journal_).value();
     out_ = {};
     persisted_ = 0;
+    client_->extend_history(world.now(), extends_history, out_);
     if (is_online) client_->start(world.now(), out_);
     drain(world);
   }
@@ -63,7 +69,7 @@ class ClientDriver {
       const client::Outputs out = std::exchange(out_, {});
       observe_(out);
       carry_out(world, out);
-      has_more = out.connect || !out.persist.empty();
+      has_more = out.connect || !out.persist.empty() || !out.backfills.empty();
     }
   }
 
@@ -84,6 +90,7 @@ class ClientDriver {
     if (out.disconnect) session_.reset();
     journal_.insert(journal_.end(), out.persist.begin(), out.persist.end());
     if (!out.persist.empty()) client_->persisted(world.now(), persisted_ += out.persist.size(), out_);
+    for (const client::Backfilled& page : out.backfills) client_->mark_backfilled(world.now(), page.ticket, out_);
     if (!out.connect) return;
     session_ = world.open(1 + random_.below(world.count()));
     frames_read_ = 0;

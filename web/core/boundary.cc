@@ -26,6 +26,14 @@ absl::Status status_of(const Status& status) {
   return {static_cast<absl::StatusCode>(status.code()), status.message()};
 }
 
+Stretch stretch_of(const ConversationId& conversation, Seq first, Seq last) {
+  Stretch stretch;
+  stretch.set_conversation(conversation.str());
+  stretch.set_first(first.value());
+  stretch.set_last(last.value());
+  return stretch;
+}
+
 class Run {
  public:
   Run(client::Client& client, const Call& call, client::Outputs& out, Outputs& answer)
@@ -67,6 +75,10 @@ class Run {
       case Call::kLookUp: return look_up();
       case Call::kHistory: return in(call_.history().conversation(), &Run::history);
       case Call::kLogOut: return client_.log_out(now_, out_), absl::OkStatus();
+      case Call::kMarkBackfilled: return client_.mark_backfilled(now_, call_.mark_backfilled(), out_), absl::OkStatus();
+      case Call::kExtendHistory: return client_.extend_history(now_, call_.extend_history(), out_), absl::OkStatus();
+      case Call::kPrefer: return in(call_.prefer(), &Run::prefer);
+      case Call::kMarkMissing: return in(call_.mark_missing().conversation(), &Run::mark_missing);
       case Call::kCompacted: return compacted();
       case Call::kNotShown: return not_shown();
       case Call::kState: return state();
@@ -153,6 +165,14 @@ class Run {
     client_.mark_shown(now_, id, Seq(call_.mark_shown().seq()), out_);
     return absl::OkStatus();
   }
+  absl::Status prefer(const ConversationId& id) {
+    client_.prefer(now_, id, out_);
+    return absl::OkStatus();
+  }
+  absl::Status mark_missing(const ConversationId& id) {
+    client_.mark_missing(now_, id, Seq(call_.mark_missing().first()), Seq(call_.mark_missing().last()), out_);
+    return absl::OkStatus();
+  }
   absl::Status history(const ConversationId& id) {
     const client::History& ask = call_.history();
     return number(client_.history(now_, id, Seq(ask.after_seq()), ask.limit(), ask.newest(), out_));
@@ -210,6 +230,9 @@ class Run {
       const SeqRanges hidden = client_.hidden(id);
       to.mutable_hidden()->Add(hidden.numbers().begin(), hidden.numbers().end());
       *to.mutable_settings() = client_.chat_settings(id);
+      const SeqRanges gaps = client_.gaps(id);
+      to.mutable_gaps()->Add(gaps.numbers().begin(), gaps.numbers().end());
+      to.set_read_mark(client_.read_mark(id).value());
     }
     return absl::OkStatus();
   }
@@ -239,6 +262,7 @@ std::uint32_t Boundary::open(std::string_view bytes, std::string& answer) {
     config.asks_names = true;
     config.is_quiet = true;
     config.takes_calls = true;
+    config.recent_events = open.recent_events();
     if (!open.program().empty()) config.program = open.program();
     if (open.retry_cap_ms() > 0) config.retry_cap = milliseconds(open.retry_cap_ms());
     const std::vector<std::string> journal(open.journal().begin(), open.journal().end());
@@ -271,15 +295,24 @@ void Boundary::call(std::uint32_t client, std::string_view bytes, std::string& a
   for (std::string& record : out.persist) outputs.add_persist(std::move(record));
   for (std::string& message : out.send) outputs.add_send(std::move(message));
   for (const client::Rewind& rewind : out.rewinds) {
-    Stretch& lost = *outputs.add_happenings()->mutable_rewound();
-    lost.set_conversation(rewind.conversation.str());
-    lost.set_first(rewind.last.value() + 1);
-    lost.set_last(rewind.last.value() + rewind.lost);
+    *outputs.add_happenings()->mutable_rewound() =
+        stretch_of(rewind.conversation, rewind.last.next(), Seq(rewind.last.value() + rewind.lost));
   }
   if (out.erase_before) outputs.add_happenings()->set_erase_before_ms(out.erase_before->ms);
   if (out.quiet) *outputs.add_happenings()->mutable_quiet() = *out.quiet;
   if (out.settings_changed) *outputs.add_happenings()->mutable_settings() = device.settings();
+  for (const client::Skip& skip : out.skips) {
+    Skip& told = *outputs.add_happenings()->mutable_skip();
+    *told.mutable_range() = stretch_of(skip.conversation, skip.first, skip.last);
+    told.set_next_time_ms(skip.next_time.ms);
+  }
   for (const client::Happening& happening : out.happenings) tell(happening, *outputs.add_happenings());
+  for (client::Backfilled& page : out.backfills) {
+    Backfilled& told = *outputs.add_happenings()->mutable_backfilled();
+    told.set_ticket(page.ticket);
+    *told.mutable_range() = stretch_of(page.conversation, page.first, page.last);
+    for (client::Event& event : page.events) *told.add_events() = std::move(event);
+  }
   for (client::CallUpdate& update : out.call_updates) *outputs.add_happenings()->mutable_call() = std::move(update);
   for (client::ChatChanged& change : out.chat_changes) {
     Happening& happening = *outputs.add_happenings();
