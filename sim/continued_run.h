@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,6 +24,9 @@ struct ContinuedDevice {
   std::map<std::pair<ConversationId, OutboxSeq>, std::string> sent;
   std::map<Position, std::string> accepted;    // the texts of `sent`
   std::map<Position, client::Event> received;  // since the restore
+  // What a search without terms has found in one conversation, and what its history has. Both are empty if one failed.
+  std::set<Seq> found = {};
+  std::set<Seq> readable = {};
 };
 
 // A request that names an account which the restored state lacks.

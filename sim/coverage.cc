@@ -72,6 +72,8 @@ std::span<const std::string_view> known_answers() {
       "ping OK",
       "ping UNAVAILABLE",
       "renew_device OK",
+      "search OK",
+      "search PERMISSION_DENIED",
       "send ABORTED",
       "send ALREADY_EXISTS",
       "send FAILED_PRECONDITION",

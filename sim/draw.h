@@ -83,6 +83,7 @@ enum class Concern : std::uint32_t {
   ColdRows = 201,
   SlowNodes = 210,
   LastingFaults = 211,
+  Backfill = 220,
 };
 
 __extension__ using Wide = unsigned __int128;

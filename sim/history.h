@@ -69,8 +69,27 @@ struct EventSeen {  // the application got it
   UserId sender;
   DeviceId sender_device;
   std::string text;
-  bool digest_right = true;  // it is that of the payload
-  bool erased = false;       // by a deletion or by its timer: there is no text, and no payload to judge a digest by
+  bool digest_right = true;    // it is that of the payload
+  bool erased = false;         // by a deletion or by its timer: there is no text, and no payload to judge a digest by
+  bool is_backfilled = false;  // It was skipped, and so comes after newer events, perhaps more than once.
+};
+struct EventsSkipped {  // The device lacks these events until it backfills them. A restart repeats the fact.
+  std::uint32_t device = 0;
+  ConversationId conversation;
+  Seq first;
+  Seq last;
+};
+struct BackfillObserved {
+  enum Kind : std::uint8_t {
+    Extends,       // The device is to backfill all of its history.
+    Covered,       // It has stored a page from `first` to `last`.
+    Acknowledged,  // It has sent an Ack up to `last`.
+  };
+  std::uint32_t device = 0;
+  Kind kind = Extends;
+  ConversationId conversation = {};
+  Seq first = {};
+  Seq last = {};
 };
 struct PhoneCrashed {  // its application starts anew, and knows as shown only what its journal had synced
   std::uint32_t device = 0;
@@ -879,7 +898,7 @@ using FactKinds = FlatVariant<
     PushServiceCalled, ChatObserved, HeartbeatLeft, ApiQueryLeft, RecoveryChecked, RunContinued, SessionObserved,
     GrantsRetried, CallObserved, OutboxObserved, SettingRequested, SettingsHeld, ScenarioEnded, ServerFaultBegan,
     ClockFrozen, ConditionsChanged, ClockResumed, SessionLags, UploadBegan, UploadEnded, LinkReported, TunnelChanged,
-    DrainBegan, HandoverBegan, ControlFrameSent>;
+    DrainBegan, HandoverBegan, ControlFrameSent, EventsSkipped, BackfillObserved>;
 
 // Copying, moving and destroying a fact need code for every kind, so only history.cc compiles them.
 struct Fact : FactKinds {
@@ -904,7 +923,8 @@ constexpr bool is_tap =
     std::is_same_v<Known, CallObserved> || std::is_same_v<Known, OutboxObserved> ||
     std::is_same_v<Known, ReadinessProbed> || std::is_same_v<Known, GroupChanged> ||
     std::is_same_v<Known, BackupRestored> || std::is_same_v<Known, RecoveryChecked> ||
-    std::is_same_v<Known, RunContinued> || std::is_same_v<Known, RetentionLimited>;
+    std::is_same_v<Known, RunContinued> || std::is_same_v<Known, RetentionLimited> ||
+    std::is_same_v<Known, BackfillObserved>;
 [[nodiscard]] bool is_tapped(const Fact& fact);
 
 }  // namespace chasqui::sim

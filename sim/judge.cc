@@ -77,6 +77,8 @@
 #include "sim/invariants/i74_catch_up.h"
 #include "sim/invariants/i75_control_traffic.h"
 #include "sim/invariants/i76_measurements.h"
+#include "sim/invariants/i77_search.h"
+#include "sim/invariants/i78_backfill.h"
 
 namespace chasqui::sim {
 
@@ -195,6 +197,10 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<CatchUp>(limits, shape));
   if (cluster) invariants_.push_back(std::make_unique<ControlTraffic>(rule));
   if (cluster) invariants_.push_back(std::make_unique<Measurements>(rule));
+  invariants_.push_back(std::make_unique<SearchResults>(model_));
+  auto gaps = std::make_unique<LegalGaps>(model_);
+  gaps_ = gaps.get();
+  invariants_.push_back(std::move(gaps));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }
@@ -213,6 +219,15 @@ void Judge::see(Time at, const Fact& fact) {
     CHASQUI_ASSERT(in_order, "the tap leaves out no entry");
   }
   for (const auto& invariant : invariants_) invariant->see(at, fact);
+}
+
+std::string Judge::missing() const {
+  const std::string event = kept_->missing();
+  return event.empty() ? gaps_->missing() : event;
+}
+
+std::uint64_t Judge::most_missing() const {
+  return kept_->most_missing() + gaps_->most_missing();
 }
 
 bool Judge::awaits_jobs() const {

@@ -17,6 +17,8 @@
 
 namespace chasqui::sim {
 
+class LegalGaps;
+
 // `vacuous`: under 20 accepted messages (or half of what was sent, if that is less, but 5), or an invariant that had
 // nothing to compare, so nothing was shown. `undecided`: it was stopped. Neither counts as passed. `crashed` is said by
 // whoever ran the seed in a process of its own.
@@ -55,8 +57,8 @@ class Judge {
 
   void see(Time at, const Fact& fact);
   // What has not arrived yet; empty: nothing.
-  [[nodiscard]] std::string missing() const { return kept_->missing(); }
-  [[nodiscard]] std::uint64_t most_missing() const { return kept_->most_missing(); }
+  [[nodiscard]] std::string missing() const;
+  [[nodiscard]] std::uint64_t most_missing() const;
   [[nodiscard]] bool awaits_jobs() const;
   // Whether an auditor that was told so much has not heard yet of all that I7 promises it.
   [[nodiscard]] bool audit_lacks(std::uint64_t audit, const std::map<ConversationId, Seq>& known) const {
@@ -78,6 +80,7 @@ class Judge {
   std::vector<int> only_;
   Sight sight_;
   Kept* kept_;
+  const LegalGaps* gaps_ = nullptr;
   const EveryoneTold* told_;
   const ProgressCounts* progress_;
   std::uint64_t sent_ = 0;        // messages

@@ -603,6 +603,13 @@ constexpr Canary all_canaries[] = {
      {71},
      "lasting"},
     {964, "round_trips_not_measured", "a node reports no round trip to its peers", {76}, "cluster"},
+    {970, "search_reads_original", "a search looks at the original text of an edited message", {77}, ""},
+    {971, "search_ignores_blocks", "a search finds messages that were withheld from its user", {31, 77}, ""},
+    {972, "search_ignores_intervals", "a search of a group finds messages from before its user joined", {31, 77}, ""},
+    {973, "search_stops_early", "a search ends after its first page", {77}, ""},
+    {974, "ack_passes_gap", "a device acknowledges events that it has skipped", {78}, ""},
+    {975, "upper_gap_optional", "a gap above stored messages is left unfilled", {23, 78}, ""},
+    {976, "backfill_closes_gap", "one page of a backfill closes its whole gap", {78}, ""},
     {360, "leaver_not_flagged", "existing conversations do not notice a suspension or a deletion", {60}, ""},
     {362, "retry_not_replayed", "a retry with an Idempotency-Key fails once its recipient is deleted", {60}, ""},
 };

@@ -86,7 +86,13 @@ struct ToLine {
     line.text("sender", hex(fact.sender)).number("sender_device", fact.sender_device.value()).text("text", fact.text);
     if (!fact.digest_right) line.text("digest", "wrong");
     if (fact.erased) line.text("payload", "erased");
+    if (fact.is_backfilled) line.number("backfilled", std::uint64_t{1});
     return line.str();
+  }
+  std::string operator()(const EventsSkipped& fact) const {
+    Writer line(at, "skipped");
+    line.device(fact.device).in(fact.conversation);
+    return line.number("first", fact.first.value()).number("last", fact.last.value()).str();
   }
   std::string operator()(const PhoneCrashed& fact) const {
     return Writer(at, "phone_crashed").device(fact.device).seqs("shown", fact.shown).str();
@@ -255,7 +261,13 @@ std::variant<HistoryHead, Fact, Ending> read(const std::string& what, Reader& in
       seen.digest_right = false;
       if (in.text("digest") != "wrong") in.fields().wrong("\"digest\" must be \"wrong\" or absent");
     }
+    seen.is_backfilled = in.fields().has("backfilled") && in.fields().number("backfilled") != 0;
     return Fact(std::move(seen));
+  }
+  if (what == "skipped") {
+    const EventsSkipped skipped{in.device(), in.conversation(), in.number<Seq>("first"), in.number<Seq>("last")};
+    if (!skipped.first || skipped.last < skipped.first) in.fields().wrong(R"("first" must be from 1 to "last")");
+    return Fact(skipped);
   }
   if (what == "phone_crashed") return Fact(PhoneCrashed{in.device(), in.seqs("shown")});
   if (what == "journal_replaced") {

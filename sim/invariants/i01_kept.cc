@@ -86,6 +86,15 @@ void Kept::see(Time at, const Fact& fact) {
     }
     Seq& up_to = seen_[seen->device][seen->conversation];
     if (seen->seq > up_to) up_to = seen->seq;
+  } else if (const auto* skipped = fact.get_if<EventsSkipped>(); skipped != nullptr && model_ != nullptr) {
+    // I78 checks which of them the device must still get.
+    const auto owner = owners_.find(skipped->device);
+    Seq& up_to = seen_[skipped->device][skipped->conversation];
+    for (Seq seq = up_to; owner != owners_.end() && seq <= skipped->last;) {
+      up_to = seq;
+      seq = model_->next_for(skipped->conversation, owner->second, seq);
+      if (!seq) break;
+    }
   } else if (const auto* replaced = fact.get_if<JournalReplaced>()) {
     auto& sent_there = sent_[replaced->device];
     sent_there.clear();

@@ -61,11 +61,11 @@ void OnceInOrder::see(Time at, const Fact& fact) {
     for (const MessageSent& waiting : replaced->waiting) put_in_order(waiting);
   } else if (const auto* seen = fact.get_if<EventSeen>()) {
     Seq& last = last_[seen->device][seen->conversation];
-    check(seen->seq > last, at, [&] {
+    check(seen->seq > last || seen->is_backfilled, at, [&] {
       return absl::StrCat("device ", seen->device, " was shown ", seen->conversation.hex(), " seq ", seen->seq.value(),
                           " after ", last.value());
     });
-    last = seen->seq;
+    if (!seen->is_backfilled) last = seen->seq;
     if (seen->erased) return;
     const auto* known = order_.find({seen->conversation, xxh3_64(seen->text)});
     if (known == nullptr) return;  // I3's matter

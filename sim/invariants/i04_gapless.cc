@@ -40,6 +40,9 @@ void Gapless::see(Time at, const Fact& fact) {
     auto& heads = head_[replaced->device];
     heads.clear();
     for (const auto& [id, seq] : replaced->shown) heads[id] = seq;
+  } else if (const auto* skipped = fact.get_if<EventsSkipped>()) {  // I78 checks that the device may lack them.
+    Seq& head = head_[skipped->device][skipped->conversation];
+    head = std::max(head, skipped->last);
   }
   const auto* seen = fact.get_if<EventSeen>();
   if (seen == nullptr) return;

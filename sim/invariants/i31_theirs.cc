@@ -30,6 +30,7 @@ std::string conversation_of(const ClientFrame& frame) {
     case ClientFrame::kSend: return frame.send().conversation();
     case ClientFrame::kAck: return frame.ack().conversation();
     case ClientFrame::kHistory: return frame.history().conversation();
+    case ClientFrame::kSearch: return frame.search().conversation();
     case ClientFrame::kDescribeGroup: return frame.describe_group().conversation();
     case ClientFrame::kHide: return frame.hide().conversation();
     case ClientFrame::kAskHidden: return frame.ask_hidden().conversation();
@@ -183,6 +184,7 @@ std::string Theirs::fault(const Reader& reader, const ServerFrame& frame) {
     case ServerFrame::kHello: return fault(reader, frame.hello().sync());
     case ServerFrame::kSync: return fault(reader, frame.sync());
     case ServerFrame::kHistory: return fault(reader, frame.history());
+    case ServerFrame::kSearch: return fault(reader, frame.search());
     case ServerFrame::kMarks: return fault(reader, frame.marks());
     case ServerFrame::kGroup: return fault(reader, frame.group());
     case ServerFrame::kHidden: return fault(reader, frame.hidden());
@@ -301,6 +303,20 @@ std::string Theirs::fault(const Reader& reader, const client::HistoryPage& page)
     if (!model_.sees(*conversation, reader.user, Seq(pin))) return "it names a pin that is not for this user";
   }
   return left_out(reader, page);
+}
+
+// I77 checks which messages match.
+std::string Theirs::fault(const Reader& reader, const client::SearchPage& page) const {
+  const ConversationId& conversation = reader.asked.conversation;
+  if (page.conversation() != conversation.str()) return "it was asked for another conversation";
+  if (!model_.has_part(conversation, reader.user)) return "this user has no part in that conversation";
+  for (const client::SearchMatch& match : page.matches()) {
+    std::string wrong = fault_of_event(model_, conversation, reader.user, match.message(), reader.asked.at);
+    if (wrong.empty() && match.has_edit())
+      wrong = fault_of_event(model_, conversation, reader.user, match.edit(), reader.asked.at);
+    if (!wrong.empty()) return absl::StrCat("seq ", match.message().seq(), ": ", wrong);
+  }
+  return {};
 }
 
 // All that its reader sees between its ends is there, and between it and where it was asked for. Unless they have come

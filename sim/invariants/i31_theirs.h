@@ -52,6 +52,7 @@ class Theirs : public Invariant {
   [[nodiscard]] std::string fault(const Reader& reader, const client::Error& error);
   [[nodiscard]] std::string fault(const Reader& reader, const client::SyncPage& page) const;
   [[nodiscard]] std::string fault(const Reader& reader, const client::HistoryPage& page) const;
+  [[nodiscard]] std::string fault(const Reader& reader, const client::SearchPage& page) const;
   [[nodiscard]] std::string fault(const Reader& reader, const client::MarksPage& page) const;
   [[nodiscard]] std::string fault(const Reader& reader, const client::GroupDescription& group) const;
   [[nodiscard]] std::string fault(const Reader& reader, const client::HiddenEvents& hidden) const;

@@ -62,6 +62,8 @@ void RestoredClusterServes::check_device(const ContinuedDevice& device) {
   expect(device.sent_away.empty(), device, "is sent away with " + device.sent_away);
   expect(device.has_synced, device, "does not catch up");
   expect(device.client->unsent() == 0, device, "gets no answer to a message");
+  expect(device.found == device.readable, device,
+         absl::StrCat("finds ", device.found.size(), " messages, but reads ", device.readable.size()));
   const auto settings = stored<client::AccountSettings>(keys::settings(shard_of(user, run_->shards), user));
   expect(device.client->settings().SerializeAsString() == settings.SerializeAsString(), device,
          "does not have the restored settings");
@@ -70,6 +72,7 @@ void RestoredClusterServes::check_device(const ContinuedDevice& device) {
     expect(
         device.client->taken(id).value() <= header.head(), device,
         absl::StrCat("keeps ", device.client->taken(id).value(), " events of a conversation that has ", header.head()));
+    expect(device.client->gaps(id).empty(), device, "does not backfill its history");
   }
   for (const auto& [position, event] : device.received) {
     const auto& [id, seq] = position;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "proto/client.pb.h"
+#include "sim/model/search.h"
 
 namespace chasqui::sim {
 namespace {
@@ -47,6 +48,7 @@ LoggedSend decode_send(const ConversationId& conversation, const log::Send& send
   client::Payload payload;
   if (payload.ParseFromString(send.payload())) logged.nonce = payload.nonce();
   logged.has_text = !payload.text().empty();
+  logged.searchable = searchable_part(payload);
   if (send.has_key()) {
     logged.key = send.key();
     logged.text = payload.text();

@@ -52,6 +52,7 @@ struct LoggedSend {
   log::AccountStatus recipient_status = log::ACCOUNT_ACTIVE;  // this and the next: see log.KnownGate
   std::uint64_t leaver_flag = 0;
   bool has_text = false;
+  std::string searchable = {};  // see searchable_part()
 };
 struct LoggedDue {  // of an Expire
   ConversationId conversation;

@@ -72,6 +72,7 @@ Seq Model::append(const LoggedEntry& entry, const LoggedSend& send) {
   event.change = send.change;
   event.text = send.text;
   event.has_text = send.has_text;
+  event.searchable = send.searchable;
   event.by_moderator = send.key && send.key->by_moderator();
   event.sets_timer = send.timer_s.has_value();
   event.mentions = send.mentions;

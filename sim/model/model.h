@@ -66,6 +66,7 @@ class Model {
     bool mentions_everyone = false;  // `mentions` then has all members
     UserId replied_user = {};        // also in `mentions`
     bool has_text = false;           // A reaction without text takes an earlier one back.
+    std::string searchable = {};     // see searchable_part()
   };
   struct Answer {
     client::Code code{};  // OK: it is the event `seq`

@@ -210,6 +210,7 @@ struct Item {
   X(hide_ppm, 0, "of the times somebody reads: then something is deleted for this user alone")                         \
   X(watch, 0, "1: devices watch whom their person knows, and say when it writes")                                      \
   X(names, 0, "1: devices look up who is meant where a text has an @")                                                 \
+  X(recent_events, 0, "that most devices take first, before they backfill a longer backlog; 0: all in order")          \
   X(unserved_s, 0, "after which a device leaves a node that can do nothing for one that lets it in; 0: it stays")      \
   X(mistype_ppm, 0, "of the logins: first with a wrong password")                                                      \
   X(busy_s, 0, "from the start, in which most logins and some connections are told to come again")                     \

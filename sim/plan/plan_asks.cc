@@ -41,6 +41,8 @@ void draw_settings(Plan& plan) {
 void draw_asks(Plan& plan) {
   draw_own_devices(plan);
   draw_settings(plan);
+  if (Dice backfill(plan.seed, Concern::Backfill, 0); backfill.chance(400'000))
+    plan.knobs.recent_events = backfill.roll(1, 4);
   Dice dice(plan.seed, Concern::Asks, 0);
   if (!dice.chance(700'000)) return;
   plan.knobs.names = dice.chance(500'000) ? 1 : 0;

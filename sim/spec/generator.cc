@@ -25,6 +25,8 @@ std::uint64_t weight_of(const std::string& name) {
                                                                     {"set_reaction", 8},
                                                                     {"set_vote", 8},
                                                                     {"list_messages", 8},
+                                                                    {"search_messages", 12},
+                                                                    {"ws.search", 8},
                                                                     {"get_user", 8},
                                                                     {"get_group", 8},
                                                                     {"set_push", 8},

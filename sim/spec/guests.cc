@@ -37,7 +37,8 @@ bool is_confined(const State& state, UserId user) {
 
 bool may_request(const State& state, UserId user, const std::string& operation) {
   constexpr char listed[] =
-      " send_message send_poll list_conversations get_conversation list_messages get_message edit_message "
+      " send_message send_poll list_conversations get_conversation list_messages search_messages get_message "
+      "edit_message "
       "delete_message set_reaction delete_reaction count_reactions set_vote delete_vote count_votes get_receipts "
       "accept_chat block_user unblock_user mark_read get_chat edit_chat clear_chat delete_chat star_message "
       "unstar_message get_group join_group preview_group decline_invitation remove_member get_me get_profile log_out "
@@ -45,7 +46,7 @@ bool may_request(const State& state, UserId user, const std::string& operation) 
       "set_quiet_hours delete_quiet_hours ws.send ws.ack ws.ping ws.watch ws.sync ws.history ws.look_up "
       "ws.describe_group ws.preview_group ws.decline_invitation ws.marks ws.receipts_of ws.renew_device ws.log_out "
       "ws.hide ws.ask_hidden ws.set_privacy ws.set_gate ws.ask_devices ws.end_device ws.change_chat ws.get_settings "
-      "ws.attention ";
+      "ws.attention ws.search ";
   return !is_confined(state, user) || absl::StrContains(listed, " " + operation + " ");
 }
 

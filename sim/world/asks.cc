@@ -9,12 +9,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/world/parts.h"
+#include "sim/world/searches.h"
 
 namespace chasqui::sim {
 namespace {
 
 constexpr std::uint64_t pages_most = 5;              // that somebody scrolls back
 constexpr std::uint64_t guessers_ppm = 30'000;       // of the times somebody asks for something
+constexpr std::uint64_t searches_ppm = 250'000;      // likewise
 constexpr std::uint32_t guesser_base = 0x90000000U;  // addresses of who guesses passwords
 constexpr std::size_t looked_at_beside = 10;         // devices, for whom they show as there
 
@@ -73,6 +75,11 @@ void Asks::ask(Device& device, const Item& item) {
   const std::uint64_t known = client.taken(conversation).value();
   // Now and then beyond what there is.
   const Seq seq(below(another(more, 1), known + 1 + (chance_ppm(another(more, 2), 100'000) ? 3 : 0)));
+  if (chance_ppm(another(bits, 9), searches_ppm)) {
+    (void)client.request(its_now, drawn_search(model(), conversation, another(bits, 10)), outputs);
+    world_.traffic.asked();
+    return world_.devices.carry_out(device, outputs);
+  }
   std::uint64_t request = 0;
   switch (below(another(bits, 3), 12)) {
     case 0:

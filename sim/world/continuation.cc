@@ -2,13 +2,16 @@
 
 #include <algorithm>
 #include <deque>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "core/shard/records.h"
 #include "core/testing/client_driver.h"
 #include "core/testing/club.h"
 #include "core/testing/restored_nodes.h"
+#include "core/wire/message_kinds.h"
 #include "sim/continued_run.h"
+#include "sim/model/search.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
@@ -16,9 +19,10 @@ namespace {
 
 class ReturningDevice {
  public:
-  ReturningDevice(const Device& device, Random& random)
+  ReturningDevice(const Device& device, Random& random, std::uint32_t recent_events)
       : driver(device.credentials, device.journal, random, [this](const client::Outputs& out) { observe(out); }) {
     seen.index = device.index;
+    driver.recent_events = recent_events;
   }
 
   void write(testing::Nodes& cluster, Random& random) {
@@ -33,13 +37,69 @@ class ReturningDevice {
     }
   }
 
-  [[nodiscard]] bool is_idle() { return !seen.sent_away.empty() || (seen.has_synced && driver.client().unsent() == 0); }
+  // Disappearing messages are left out, because one may expire between the two reads.
+  void compare_search(testing::Nodes& cluster, Random& random) {
+    const std::vector<ConversationId> conversations = driver.client().conversations();
+    if (conversations.empty() || !seen.has_synced || !seen.sent_away.empty()) return;
+    client::ClientFrame history;
+    client::ClientFrame search;
+    history.mutable_history()->set_conversation(conversations[random.below(conversations.size())].str());
+    search.mutable_search()->set_conversation(history.history().conversation());
+    std::set<Seq> found;
+    std::set<Seq> readable;
+    do {
+      const client::ServerFrame page = ask(cluster, search);
+      if (!page.has_search()) return;
+      for (const client::SearchMatch& match : page.search().matches()) {
+        if (match.message().expires_ms() == 0) found.emplace(match.message().seq());
+      }
+      search.mutable_search()->set_before_seq(page.search().next_before_seq());
+    } while (search.search().before_seq() != 0);
+    for (;;) {
+      const client::ServerFrame page = ask(cluster, history);
+      if (!page.has_history()) return;
+      if (page.history().events().empty()) break;
+      for (const client::Event& event : page.history().events()) {
+        client::Payload payload;
+        if (event.expired()) found.erase(Seq(event.seq()));
+        if (event.expires_ms() == 0 && payload.ParseFromString(event.payload()) && wire::is_message(event.about()) &&
+            is_search_match({}, UserId(), {}, payload, payload))
+          readable.emplace(event.seq());
+        history.mutable_history()->set_after_seq(event.seq());
+      }
+    }
+    seen.found = std::move(found);
+    seen.readable = std::move(readable);
+  }
+
+  [[nodiscard]] bool is_idle() {
+    const client::Client& client = driver.client();
+    const auto is_complete = [&](const ConversationId& id) { return client.gaps(id).empty(); };
+    return !seen.sent_away.empty() ||
+           (seen.has_synced && client.unsent() == 0 && std::ranges::all_of(client.conversations(), is_complete));
+  }
 
   ContinuedDevice seen;
   testing::ClientDriver driver;
 
  private:
+  // Returns an empty frame if there is no response within a few seconds.
+  client::ServerFrame ask(testing::Nodes& cluster, const client::ClientFrame& request) {
+    const std::uint64_t number = driver.client().request(cluster.now(), request, driver.outputs());
+    driver.drain(cluster);
+    for (int turn = 0; turn < 200 && response_.request != number; ++turn) {
+      cluster.run_for(milliseconds(20));
+      while (driver.step(cluster)) {
+      }
+    }
+    return response_.request == number ? response_.frame : client::ServerFrame();
+  }
+
   void observe(const client::Outputs& out) {
+    if (!out.responses.empty()) response_ = out.responses.back();
+    for (const client::Backfilled& page : out.backfills) {
+      for (const client::Event& event : page.events) seen.received[{page.conversation, Seq(event.seq())}] = event;
+    }
     for (const client::Happening& happening : out.happenings) {
       seen.has_synced |= std::holds_alternative<client::Synced>(happening);
       if (const auto* ended = std::get_if<client::Ended>(&happening)) seen.sent_away = "\"" + ended->message + "\"";
@@ -51,6 +111,8 @@ class ReturningDevice {
         seen.accepted[{accepted->conversation, accepted->seq}] = sent->second;
     }
   }
+
+  client::Response response_;  // the last one
 };
 
 // Until the devices have been idle and have received nothing for a while. The smallest rate limits are slow.
@@ -143,7 +205,7 @@ void Continuation::run_on(const SimStore& restored, const std::map<ShardId, Raft
   std::deque<ReturningDevice> devices;
   for (const auto& device : world_.devices) {
     if (!device->gone && device->is_in_use() && device->client->unsent() == 0)
-      devices.emplace_back(*device, random).driver.start(cluster, true);
+      devices.emplace_back(*device, random, world_.devices.recent_events_of(*device)).driver.start(cluster, true);
   }
   // Some write before they have learned of the restore.
   const auto early = static_cast<std::ptrdiff_t>(devices.size() / 2);
@@ -151,6 +213,8 @@ void Continuation::run_on(const SimStore& restored, const std::map<ShardId, Raft
   run_until_quiet(cluster, devices);
   std::for_each(devices.begin() + early, devices.end(), [&](auto& device) { device.write(cluster, random); });
   run_until_quiet(cluster, devices);
+
+  if (!devices.empty()) devices[random.below(devices.size())].compare_search(cluster, random);
 
   ContinuedRun run{{plan_.shards}, {}, {}};
   const auto served = std::ranges::find_if(devices, [](const auto& device) { return device.seen.has_synced; });

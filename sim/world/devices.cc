@@ -70,6 +70,7 @@ void Devices::rises(Device& device) {
   config.retry_cap = milliseconds(static_cast<std::int64_t>(plan_.knobs.retry_cap_ms));
   config.asks_names = plan_.knobs.names != 0;
   config.takes_calls = true;
+  config.recent_events = recent_events_of(device);
   config.is_quiet = (seed[0] & 1) != 0;
   auto client = client::Client::open(device.credentials, config, seed, device.journal);
   if (client.ok() && dice.chance(200'000)) {
@@ -85,6 +86,7 @@ void Devices::rises(Device& device) {
   device.client = *std::move(client);
   if (tracing()) trace(absl::StrCat("device ", device.index, " starts, life ", device.incarnation));
   client::Outputs outputs;
+  resume_backfill(device, outputs);
   for (const client::Received& received : device.client->not_shown()) {
     saw(device, received.conversation, received.event);
     shown(device, received.conversation, outputs);
@@ -123,6 +125,8 @@ void Devices::carry_out(Device& device, client::Outputs& outputs) {
     push(now() + static_cast<Time>(us) * microsecond, EventKind::JournalSynced, device.index, device.incarnation);
   }
   world_.amendments.observe_outputs(device, outputs);
+  observe_skips(device, outputs);
+  observe_acks(device, outputs);
   if (Connection* connection = world_.connections.find(device.connection);
       connection != nullptr && connection->device_open) {
     if (plan_.knobs.codec != 0) glue(outputs.send);
@@ -147,6 +151,7 @@ void Devices::carry_out(Device& device, client::Outputs& outputs) {
   world_.settings.observe(device, outputs);
   client::Outputs more;
   for (client::Happening& happening : outputs.happenings) happen(device, happening, more);
+  store_backfills(device, outputs, more);
   // The application shows what it got at once, and says so.
   std::vector<ConversationId> fresh;
   for (const client::Happening& happening : outputs.happenings) {
@@ -172,7 +177,7 @@ void Devices::shown(Device& device, const ConversationId& conversation, client::
   device.doubts.push_back({before, device.handed + more.persist.size(), conversation, seq, {}});
 }
 
-void Devices::saw(Device& device, const ConversationId& conversation, const client::Event& event) {
+void Devices::saw(Device& device, const ConversationId& conversation, const client::Event& event, bool is_backfilled) {
   client::Payload payload;
   EventSeen seen{device.index,
                  conversation,
@@ -191,6 +196,8 @@ void Devices::saw(Device& device, const ConversationId& conversation, const clie
     if (payload.has_poll()) device.polls[conversation] = seen.seq;
     seen.digest_right = event.digest() == view(blake2b_256(event.payload()));
   }
+  seen.is_backfilled = is_backfilled;
+  if (is_backfilled && seen.seq <= device.seen[conversation]) return see(std::move(seen));
   device.seen[conversation] = seen.seq;
   if (seen.sender != device.credentials.user && !event.has_change())
     device.heard[conversation] = {seen.seq, seen.sender};
