@@ -41,26 +41,28 @@ async function logInWithRetries() {
 // Returns when the login has expired.
 async function chat({ account, store, conversation }) {
   const support = await account.conversation(conversation);
-  async function render() {
-    const messages = (await support.history({ limit: 100 })).filter(({ text }) => text);
-    lines = messages.map((message) => `${nameOf(message)}: ${message.text}`);
-    lines.push(...account.sending.map(({ text }) => `Sending: ${text}`));
+  const timeline = support.timeline({ pageSize: 100 });
+  function render() {
+    const messages = timeline.snapshot.messages.filter(({ text, state }) => text && state !== 'failed');
+    lines = messages.map((message) => `${message.state === 'sending' ? 'Sending' : nameOf(message)}: ${message.text}`);
     show();
-    if (!document.hidden && messages.length > 0) await support.markRead(messages.at(-1));
+    const last = messages.findLast(({ number }) => number);
+    if (!document.hidden && last && !account.ended) support.markRead(last).catch(console.error);
   }
-  function update() {
+  function sendWaiting() {
     if (account.ended) return;
     for (const text of waiting.splice(0)) {
       const message = support.send(text);
       const report = (error) => message.state === 'failed' && alert(`"${text}" was not sent: ${error.message}`);
       message.until('accepted').catch(report);
     }
-    render().catch(console.error);
   }
-  for (const event of ['connection', 'message', 'receipt', 'update']) account.on(event, update);
-  form.onsubmit = document.onvisibilitychange = update;
-  update();
+  timeline.on('change', render);
+  document.onvisibilitychange = render;
+  form.onsubmit = sendWaiting;
+  sendWaiting();
   const { cause, reason } = account.ended ?? (await account.once('ended'));
+  timeline.close();
   await account.close({ timeoutMs: 0 });
   if (cause === 'expired') return;
   if (cause !== 'revoked') throw new Error(reason);

@@ -17,6 +17,7 @@ import {
 import { directId, idBytes, isGroup, otherOf } from './base/bytes.js';
 import type { Call } from './calls/call.js';
 import { CallTracker } from './calls/call_tracker.js';
+import { ChatList, type ChatListOptions } from './chat/chat_list.js';
 import { ChatTracker } from './chat/chat_tracker.js';
 import { guard } from './base/checks.js';
 import { Conversation } from './chat/conversation.js';
@@ -44,6 +45,7 @@ import {
   type LinkedOptions,
   type LoginOptions,
   type RegisterOptions,
+  type StoreOptions,
 } from './accounts/login.js';
 import type { Message } from './chat/message.js';
 import type { Ended, Erasure, FactState, News, Operations, Overview, OwnDevice } from './device/news.js';
@@ -60,39 +62,18 @@ import { QuietTracker } from './push/quiet_tracker.js';
 import { expectResponse, type RequestBody, type ResponseKind, type ResponseOf } from './device/requests.js';
 import { RestoreLog } from './restore/restore_log.js';
 import { Rewinder } from './restore/rewinder.js';
-import { cursorOf } from './search/search.js';
+import { searchMessages, type SearchOptions, type SearchPage } from './search/message_search.js';
 import { accountMethods, accountStatics, deviceLinkSecondsMax } from './signatures.js';
 import { logInBySso, startSso, type SsoAttempt, type SsoLoginOptions, type StartSsoOptions } from './identity/sso.js';
 import { loadStarred } from './chat/starred.js';
 import { Streams } from './bots/streams.js';
+import { Views } from './chat/views.js';
 import { within } from './base/within.js';
 
 declare module './chat/parents.js' {
   interface Parents {
     account: Account;
   }
-}
-
-export interface SearchOptions {
-  /** Searches only this conversation. */
-  conversation?: Conversation;
-  /** The maximum number of results. The default is 100. */
-  limit?: number;
-  /** Finds only messages with a lower number, for paging through one conversation. */
-  before?: number | undefined;
-  /**
-   * Finds only images and videos (`media`), other attachments (`files`), text that resembles a web address (`links`),
-   * or calls.
-   */
-  has?: 'media' | 'files' | 'links' | 'calls' | undefined;
-  /** Finds only messages that this user has sent. */
-  from?: Pick<Person, 'id'> | undefined;
-}
-
-export interface SearchPage {
-  messages: Message[];
-  /** The `cursor` of the next page, or undefined after the last page. */
-  next: string | undefined;
 }
 
 const watchedMax = 64;
@@ -125,6 +106,7 @@ export class Account extends Emitter<AccountEvents> {
   );
   readonly #conversations = new Map<string, Conversation>();
   readonly lifetime = new Lifetime(); // internal
+  readonly views: Views = new Views(() => this.#inbox.onListenerAdded()); // internal
   readonly #actions: ActionTracker = new ActionTracker(this, {
     queued: () => this.#outbox.messages,
     conversation: (id) => this.#conversation(id),
@@ -189,14 +171,14 @@ export class Account extends Emitter<AccountEvents> {
 
   /** Creates an account and its first device. */
   static register(options: RegisterOptions): Promise<Account> {
-    return Account.#open(options.store, (store) => logIn('accounts', options, store));
+    return Account.#open(options, (store) => logIn('accounts', options, store));
   }
   /**
    * Logs in as a new device. At the limit of 10 devices, it fails with an error that lists them in `devices`. With
    * two-factor authentication, it fails with the `reason` `TOTP_REQUIRED` unless you pass `totp`.
    */
   static login(options: LoginOptions): Promise<Account> {
-    return Account.#open(options.store, (store) => logIn('login', options, store));
+    return Account.#open(options, (store) => logIn('login', options, store));
   }
   /** Starts a single sign-on. Open the attempt's `url` in a browser, and then pass the attempt to `loginBySso()`. */
   static startSso(options: StartSsoOptions = {}): Promise<SsoAttempt> {
@@ -206,7 +188,7 @@ export class Account extends Emitter<AccountEvents> {
    * Completes a single sign-on. An attempt works once, so at the device limit, start a new one and pass `endsDevice`.
    */
   static loginBySso(options: SsoLoginOptions): Promise<Account> {
-    return Account.#open(options.store, (store) => logInBySso(options, store));
+    return Account.#open(options, (store) => logInBySso(options, store));
   }
   /** Returns the login methods and features that the server offers. It needs no login. */
   static serverSettings(options: ServerOptions = {}): Promise<ServerSettings> {
@@ -220,8 +202,9 @@ export class Account extends Emitter<AccountEvents> {
    * Logs in with a link from `linkDevice()` instead of the password, and resolves once this device has used the link
    * up. Fails with `UNAUTHENTICATED` if the link has expired or another device has used it.
    */
-  static async loginByLink({ link, store, deviceName, skipHistory }: LinkedOptions): Promise<Account> {
-    const account = await Account.#open(store, (kept) => logInByLink(link, kept, skipHistory));
+  static async loginByLink(options: LinkedOptions): Promise<Account> {
+    const { link, store, deviceName, skipHistory } = options;
+    const account = await Account.#open(options, (kept) => logInByLink(link, kept, skipHistory));
     try {
       await account.ask('takeNewSecret', deviceName ?? platform.name);
       return account;
@@ -249,7 +232,7 @@ export class Account extends Emitter<AccountEvents> {
    */
   static async loginEmbedded(options: EmbeddedLoginOptions): Promise<Account> {
     const login = new EmbeddedLogin(options);
-    const account = await Account.#open(options.store, (store) => login.saveTo(store), { mayJoin: true });
+    const account = await Account.#open(options, (store) => login.saveTo(store), { mayJoin: true });
     try {
       login.yieldTo(await account.ask('overview'));
       return account;
@@ -259,8 +242,8 @@ export class Account extends Emitter<AccountEvents> {
     }
   }
   /** Reopens a device that is logged in, even offline. Fails with `NOT_FOUND` if the store has no login. */
-  static open({ store }: { store: string }): Promise<Account> {
-    return Account.#open(store);
+  static open(options: StoreOptions): Promise<Account> {
+    return Account.#open(options);
   }
 
   /** Deletes the store of a closed account, including its unsent messages. */
@@ -274,13 +257,19 @@ export class Account extends Emitter<AccountEvents> {
   }
 
   static async #open(
-    name: string,
+    options: StoreOptions,
     prepare?: (store: Store) => Promise<void>,
     { mayJoin = false } = {},
   ): Promise<Account> {
+    const name = options.store;
     const module = platform.module();
     module.catch(() => undefined); // whoever waits for it hears of it
     const hold = async (store: Store): Promise<Holder> => {
+      if (options.recentFirst && !store.archive)
+        throw new ChasquiError(
+          'INVALID_ARGUMENT',
+          'recentFirst needs a browser, because Node.js stores no history: use skipHistory instead',
+        );
       await prepare?.(store);
       prepare = undefined; // A tab that takes the store back later must not log in again.
       const login = await store.login();
@@ -289,7 +278,7 @@ export class Account extends Emitter<AccountEvents> {
           'NOT_FOUND',
           `no account is logged in to store "${name}": call Account.register() or Account.login() first`,
         );
-      return Device.open(await Core.load(await module), platform, store, login);
+      return Device.open(await Core.load(await module), platform, store, login, options);
     };
     const holder = await platform.join(name, hold, prepare !== undefined && !mayJoin);
     prepare = undefined; // Nor must a tab that has joined another.
@@ -385,6 +374,10 @@ export class Account extends Emitter<AccountEvents> {
   /** All conversations and groups that this device knows, except ended invitations. */
   get conversations(): Conversation[] {
     return [...this.#conversations.values()].filter((one) => !(one instanceof Group && one.isEndedInvitation));
+  }
+  /** Returns the conversations as a sorted list that follows all changes. Call its `close()` when you are done. */
+  chatList(options: ChatListOptions = {}): ChatList {
+    return new ChatList(this, options);
   }
   /** The messages that the server has not accepted yet, including those of earlier runs and other tabs. */
   get sending(): Message[] {
@@ -600,31 +593,19 @@ export class Account extends Emitter<AccountEvents> {
   }
 
   /**
-   * Browser only: returns the stored messages that contain all the words, newest first. It works offline, compares text
-   * as `folded()` does, and ignores quotes around words. With `has` or `from`, the words may be empty. Until the index
-   * has been built in the background, a search is slower, but finds the same messages.
+   * Returns the messages that contain all the words, newest first. It compares text as `folded()` does, and ignores
+   * quotes around words. A word also matches a mention of a stored user whose name or nickname contains it. With a
+   * filter, the words may be empty.
+   *
+   * A browser searches its store, even offline, and asks the server only for what it lacks. Node.js always asks the
+   * server, and waits until the account has synced. Use `searchPage()` to learn whether the result is complete.
    */
   async search(words: string, options: SearchOptions = {}): Promise<Message[]> {
     return options.limit === 0 ? [] : (await this.searchPage(words, { ...options, cursor: undefined })).messages;
   }
-  /** Like `search()`, but it reports whether there are more results, and continues from a `cursor`. */
-  async searchPage(words: string, options: SearchOptions & { cursor?: string | undefined } = {}): Promise<SearchPage> {
-    const { conversation, limit = 100, before, has, from, cursor } = options;
-    const query = { words, conversation: conversation?.id, limit: limit + 1, before, has, from: from?.id, cursor };
-    // A tab of an older version would ignore the sender and the cursor, whereas it refuses an unknown operation.
-    const operation = from || cursor !== undefined ? 'searchPage' : 'search';
-    const found = await this.restores.read(async () => {
-      const all = await this.ask(operation, query);
-      await this.learn(all.flatMap(({ events }) => events.map(({ sender }) => sender)));
-      return all;
-    });
-    const last = found.length > limit ? found[limit - 1] : undefined;
-    const messages = found.slice(0, limit).flatMap(({ conversation, events }) => {
-      const where = this.#conversation(conversation);
-      const [message] = events.map((event) => where.take(event));
-      return message && !where.isHidden(message.number ?? 0) ? [message] : [];
-    });
-    return { messages, next: last && cursorOf(last) };
+  /** Like `search()`, but it reports whether the result is complete or has more pages, and continues from a `cursor`. */
+  searchPage(words: string, options: SearchOptions & { cursor?: string | undefined } = {}): Promise<SearchPage> {
+    return searchMessages(this, (id) => this.#conversation(id), words, options);
   }
   /**
    * Returns the starred messages of all chats or of one, newest first, and removes the stars of deleted and expired
@@ -776,14 +757,17 @@ export class Account extends Emitter<AccountEvents> {
   #hear(news: News): void {
     switch (news.kind) {
       case 'connection':
-        this.#connection = connectionOf(news);
-        this.facts.checkSoon();
-        void this.emit('connection', this.#connection);
-        return;
+        return this.#onConnection(connectionOf(news));
       case 'event':
-        this.#conversation(news.conversation).update({ taken: Number(news.event.seq) });
+        this.#conversation(news.conversation).onArrived(news.event);
         this.#inbox.add(this.#conversation(news.conversation), news.event);
         return;
+      case 'skipped':
+        return this.#conversation(news.conversation).onSkipped(news.gaps);
+      case 'titled':
+        return this.#conversation(news.conversation).update({ title: news.title });
+      case 'backfilled':
+        return this.#conversation(news.conversation).onBackfilled(news);
       case 'sent': {
         const message = this.#outbox.onQueued(this.#conversation(news.conversation), news);
         if (message && !message.isRemark) void this.emit('sent', message);
@@ -904,6 +888,13 @@ export class Account extends Emitter<AccountEvents> {
         return;
     }
   }
+  #onConnection(connection: AccountEvents['connection']): void {
+    const hasSynced = connection.isSynced && !this.isSynced;
+    this.#connection = connection;
+    this.facts.checkSoon();
+    if (hasSynced) for (const view of this.views.of()) view.onSynced();
+    void this.emit('connection', connection);
+  }
   // Whether a disappearing message has expired depends on the estimate of the server's time.
   #onClock(serverAheadMs: number): void {
     this.#serverAheadMs = serverAheadMs;
@@ -918,11 +909,13 @@ export class Account extends Emitter<AccountEvents> {
   #onSettings(settings: Setting[]): void {
     const changes = this.#settings.replace(settings);
     for (const { name, key } of changes) if (name === nicknameSetting) this.#people.updateNickname(BigInt(key));
+    if (changes.length > 0) this.views.changed();
     for (const change of changes) void this.emit('setting', change);
   }
   #onFact(key: string, fact: Fact): void {
     const [kind, id = ''] = key.split('/');
     if (kind === 'profile' && this.#people.update(BigInt(id))) void this.emit('status', this.person(BigInt(id)));
+    if (kind === 'profile') this.views.changed();
     void this.emit('fact', fact);
   }
   async #onGroupStored(news: Extract<News, { kind: 'group' }>): Promise<void> {

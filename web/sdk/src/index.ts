@@ -1,5 +1,5 @@
 // @chasqui/client: an account of a Chasqui server, in Node and in pages. docs/reference/sdk.md shows how.
-export { Account, type SearchOptions, type SearchPage } from './account.js';
+export { Account } from './account.js';
 export type { AccountEvents } from './account_events.js';
 export type { Action, PendingAction, Refusal } from './chat/actions.js';
 export type { GroupIntent } from './groups/group_intent.js';
@@ -8,6 +8,7 @@ export type { FileDetails, FileToSend } from './files/attach.js';
 export { Call, type CallState } from './calls/call.js';
 export type { CallOutcome } from './calls/call_outcome.js';
 export type { ChatSettings, MuteOptions } from './chat/chat_controls.js';
+export type { ChatList, ChatListOptions, ChatListSnapshot } from './chat/chat_list.js';
 export type { Contact, Content, Place, Poll } from './chat/contents.js';
 export { Conversation } from './chat/conversation.js';
 export { useCore } from './core_module.js';
@@ -34,7 +35,7 @@ export type { HistoryOptions } from './chat/history.js';
 export type { AccountDetails, DirectoryPage, HttpApi, RelayServer, TotpSetup } from './net/http_api.js';
 export type { CallOptions } from './net/http_request.js';
 export type { LinkPreview } from './previews/link_preview.js';
-export type { DeviceLink, DeviceOptions, LoginOptions, RegisterOptions } from './accounts/login.js';
+export type { DeviceLink, DeviceOptions, LoginOptions, RegisterOptions, StoreOptions } from './accounts/login.js';
 export { Message, type MessageState, type Reach, type SendOptions } from './chat/message.js';
 export type { StrippedFile } from './files/metadata.js';
 export type { ChatFacts, EndCause, OwnDevice } from './device/news.js';
@@ -48,6 +49,7 @@ export {
   type QuietSettings,
   type Weekday,
 } from './push/quiet.js';
+export type { SearchOptions, SearchPage } from './search/message_search.js';
 export type { Setting } from './accounts/setting.js';
 export type { RequestBody, ResponseKind, ResponseOf } from './device/requests.js';
 export { SharedFile } from './files/shared_file.js';
@@ -60,3 +62,4 @@ export type {
 } from './identity/sso.js';
 export type { StreamEvent } from './bots/streams.js';
 export { stripMetadata } from './files/strip_files.js';
+export type { Timeline, TimelineOptions, TimelineSnapshot } from './chat/timeline.js';

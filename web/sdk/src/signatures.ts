@@ -89,7 +89,8 @@ const location = object(
   { latitude: number(-90, 90), longitude: number(-180, 180) },
   { accuracyMeters: nullable(measure), name: nullable(string) },
 );
-const device = { deviceName: nullable(string), skipHistory: boolean };
+const storage = { recentFirst: boolean, historyBytesMax: measure };
+const device = { ...storage, deviceName: nullable(string), skipHistory: boolean };
 const server = nullable(servers);
 const newDevice = { ...device, endsDevice: uint32, reauthenticate: boolean };
 const ssoAttempt = object({ state: secret, verifier: secret, servers }, { origin: string });
@@ -104,12 +105,12 @@ export const accountStatics = {
     register: { options: login },
     login: { options: login },
     loginByLink: { options: object({ link: secret, store: path }, device) },
-    loginEmbedded: { options: object({ token: secret, store: path }, { server, skipHistory: boolean }) },
+    loginEmbedded: { options: object({ token: secret, store: path }, { ...storage, server, skipHistory: boolean }) },
     startSso: { options: options({ server, port: integer(1, 65_535) }) },
     loginBySso: { options: object({ attempt: ssoAttempt, callback: secret, store: path }, newDevice) },
     serverSettings: { options: options({ server }) },
     resetPassword: { options: object({ link: secret, password: secret }, { server }) },
-    open: { options: object({ store: path }) },
+    open: { options: object({ store: path }, storage) },
     forget: { options: object({ store: path }) },
   },
 };
@@ -118,13 +119,17 @@ const searchOptions = {
   conversation: nullable(conversation),
   limit,
   before: integer(1, Number.MAX_SAFE_INTEGER),
-  has: oneOf(['media', 'files', 'links', 'calls']),
+  has: oneOf(['media', 'files', 'links', 'mentions', 'calls']),
   from: person,
+  since: date,
+  until: date,
+  local: boolean,
 };
 
 export const accountMethods = {
   sync: {
     export: { options: options({ files: either(isString, path, callback) }) },
+    chatList: { options: options({ filter: callback, timeOf: callback, pageSize: integer(1, Infinity) }) },
     getSetting: { name: string, key: optional(string) },
   },
   async: {
@@ -214,14 +219,30 @@ export const conversationMethods = {
     sendPoll: { poll: object({ question: string, options: array(string) }, { choicesMax: uint32 }) },
     forward: { message },
     setTimer: { seconds: uint32 },
+    timeline: {
+      options: options({
+        at: either(isString, oneOf(['end', 'none']), position),
+        pageSize: integer(1, 1_000),
+        max: integer(1, 2_000),
+        changes: boolean,
+        mayDrop: callback,
+      }),
+    },
   },
   async: {
     call: { options: optional(object({}, { video: boolean })) },
     typing: { isOver: optional(boolean) },
     cancel: { message },
-    history: { options: options({ before: nullable(position), after: position, limit, changes: boolean }) },
+    history: {
+      options: options({ before: nullable(position), after: position, limit, changes: boolean, reactions: boolean }),
+    },
     markRead: { message: optional(position) },
   },
+};
+
+export const timelineMethods = {
+  sync: { dismiss: { message } },
+  async: { goTo: { position: either(isString, oneOf(['end']), position) }, loadOlder: {}, loadNewer: {} },
 };
 
 // Whether it is in the future depends on the server's time, which the method checks.
@@ -267,7 +288,7 @@ export const groupMethods = {
 };
 
 export const messageMethods = {
-  sync: { reply: send },
+  sync: { reply: send, matches: { words: string, options: options(searchOptions) } },
   async: {
     until: { state: oneOf(['stored', 'accepted', 'delivered', 'read']) },
     edit: { text: string, options: options({ linkPreview: nullable(linkPreview) }) },

@@ -142,6 +142,7 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         export: [{ files: store }],
         unregister: [password, { totp: '1' }],
         search: ['x', { conversation: group, limit: 1 }],
+        chatList: [{ filter: () => true, timeOf: () => 1, pageSize: 1 }],
         searchPage: ['x', { conversation: group, limit: 1, cursor: 'x' }],
         starredMessages: [{ conversation: group }],
         previewLink: [server.url],
@@ -187,7 +188,8 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         call: [{ video: true }],
         typing: [true],
         cancel: [message],
-        history: [{ before: 1, after: message, limit: 1, changes: true }],
+        history: [{ before: 1, after: message, limit: 1, changes: true, reactions: true }],
+        timeline: [{ at: 1, pageSize: 1, max: 1, changes: true, mayDrop: () => true }],
         markRead: [message],
         hide: [1, 1],
         muteNotifications: [{ until: new Date(8e15), seconds: 1, exceptMentions: true }],
@@ -209,7 +211,7 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
       },
       others: `toJSON standing firstUnread accept block unblock picture info leave dissolve say isHidden person links
         receiptsOf update take accepted left othersAt rewind onMarks change applyChange forget describe
-        storedInfo declineInvitation
+        storedInfo declineInvitation readHistory onMessageChanged onArrived onSkipped onBackfilled
         unmuteNotifications archive unarchive pinChat unpinChat clearChat deleteChat hasStar changeChat`,
     },
     {
@@ -222,6 +224,7 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         revise: ['x', { linkPreview }],
         react: ['👍'],
         vote: [0, 1],
+        matches: ['x', { has: 'links', since: new Date(1), until: new Date(2) }],
       },
       others: `${emitter} delete pin unpin star unstar hide markRead receipts cancel withdraw
         adopt complete place expireAt isReplacedBy markLost reach fail changed progress

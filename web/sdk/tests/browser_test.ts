@@ -27,6 +27,7 @@ const pages: Record<string, string> = {
   '/': `${head}<script type="module" src="/sdk/dist/tests/browser_page.js"></script>`,
   '/storage.html': `${head}<script type="module" src="/sdk/dist/tests/storage_page.js"></script>`,
   '/search.html': `${head}<script type="module" src="/sdk/dist/tests/search_page.js"></script>`,
+  '/recent.html': `${head}<script type="module" src="/sdk/dist/tests/recent_page.js"></script>`,
   '/tab.html': `${head}<script>window.sdk = import('@chasqui/client');</script>`,
 };
 
@@ -87,8 +88,11 @@ test('a_browser_store_survives_faults_and_erases_deleted_content', { timeout: 12
   runPage('/storage.html'),
 );
 test('the_search_index_agrees_with_the_archive', { timeout: 120_000 }, () => runPage('/search.html'));
+test('a_browser_shows_recent_messages_first', { timeout: 120_000 }, () =>
+  runPage('/recent.html', { 'limits.profile': 'bench' }),
+);
 
-async function runPage(path: string): Promise<void> {
+async function runPage(path: string, settings = {}): Promise<void> {
   const server = await Server.create();
   const folder = mkdtempSync(join(tmpdir(), 'chasqui-chromium-'));
   let pageServer: WebServer | undefined;
@@ -97,7 +101,7 @@ async function runPage(path: string): Promise<void> {
       const pages = (pageServer = serve(server, resolve));
       pages.listen(0, '127.0.0.1', () => {
         const origin = `http://127.0.0.1:${String((pages.address() as AddressInfo).port)}`;
-        server.restart({ 'http.origins': [origin] }).then(() => {
+        server.restart({ 'http.origins': [origin], ...settings }).then(() => {
           browse(origin + path, folder, reject);
         }, reject);
       });

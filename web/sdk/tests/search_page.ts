@@ -1,7 +1,7 @@
 // Runs in Chromium, for browser_test.ts: the search index agrees with the archive, whatever has happened to it.
 import { create, toBinary } from '@bufbuild/protobuf';
 
-import type { Archive } from '../src/storage/archive.js';
+import type { BrowserArchive } from '../src/storage/browser_archive.js';
 import { result } from '../src/storage/database.js';
 import { About_Kind, EventSchema, PayloadSchema, type Event } from '../src/gen/proto/client_pb.js';
 import type { SearchQuery } from '../src/device/news.js';
@@ -23,7 +23,7 @@ const items: Item[] = [];
 let clockMs = 1_000;
 let seed = 1;
 let store = await StoreBrowser.open('index');
-const archive = (): Archive => store.archive as Archive;
+const archive = (): BrowserArchive => store.archive as BrowserArchive;
 
 function random(below: number): number {
   seed = (seed * 48_271) % 2_147_483_647;

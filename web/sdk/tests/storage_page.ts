@@ -94,6 +94,13 @@ const steps: Record<string, () => Promise<void>> = {
     await reopen();
     await eventually(async () => (await ana.search('while full')).length === 1);
   },
+  async an_accepted_message_is_in_the_history_at_once() {
+    for (const text of ['first', 'second', 'third']) {
+      const { number = 0 } = await toBeto.send(text).until('accepted');
+      expect((await toBeto.history({ limit: 1 }))[0]?.text, text);
+      expect((await toBeto.history({ after: number - 1 })).length, 1);
+    }
+  },
   async search_returns_the_newest_matches_of_all_conversations() {
     const notes = await ana.conversation('ana');
     for (const [i, chat] of [toBeto, toBeto, toBeto, notes, toBeto, notes].entries())

@@ -14,7 +14,25 @@ import { UnreachableError } from '../net/ask.js';
 import { parseServers, Servers } from '../net/servers.js';
 import { authorization } from '../files/uploads.js';
 
-export interface RegisterOptions {
+export interface StoreOptions {
+  /**
+   * The place for the device's state. Each account needs its own. In Node.js it is a directory, which only one process
+   * can open at a time. In a browser it names an IndexedDB database that all tabs share.
+   */
+  store: string;
+  /**
+   * In a browser, fetches the latest messages of a long backlog first, and the rest in the background. The account emits
+   * no events for the rest, so use it with `timeline()` and `chatList()`. Pass it each time you open the store. The tab
+   * that holds the store decides.
+   */
+  recentFirst?: boolean;
+  /**
+   * With `recentFirst`, how much old history the device downloads for offline use. The default is 200 MB. It also stops
+   * when the site has used half of its storage quota. Stored messages are never evicted.
+   */
+  historyBytesMax?: number;
+}
+export interface RegisterOptions extends StoreOptions {
   /**
    * The URL of one node, or of several nodes of a cluster: `http://a:8080,http://b:8080`. Letter case, a default port
    * such as `:443`, a trailing slash and surrounding whitespace are ignored. In a browser, the default is the page's
@@ -26,11 +44,6 @@ export interface RegisterOptions {
   password: string;
   /** The name under which `account.devices()` lists this device. */
   deviceName?: string;
-  /**
-   * The place for the device's state. Each account needs its own. In Node.js it is a directory, which only one process
-   * can open at a time. In a browser it names an IndexedDB database that all tabs share.
-   */
-  store: string;
   /** An invitation link or only its token, if the server requires one. */
   invitation?: string;
 }
@@ -38,9 +51,7 @@ export interface LoginOptions extends RegisterOptions, DeviceOptions {
   /** A TOTP code or a recovery code. */
   totp?: string;
 }
-export interface DeviceOptions {
-  /** See {@link RegisterOptions.store}. */
-  store: string;
+export interface DeviceOptions extends StoreOptions {
   deviceName?: string;
   /**
    * Replaces the store's expired login, and revokes its old device. The data stays, and unsent messages go out after
@@ -52,10 +63,9 @@ export interface DeviceOptions {
   /** The number of a device to log out, so that an account with 10 devices has room for this one. */
   endsDevice?: number;
 }
-export interface LinkedOptions {
+export interface LinkedOptions extends StoreOptions {
   /** A link from `account.linkDevice()`. */
   link: string;
-  store: string;
   deviceName?: string;
   /** See {@link DeviceOptions.skipHistory}. */
   skipHistory?: boolean;

@@ -2,7 +2,7 @@
 import { string } from './checks.js';
 
 // The search index stores folded text. Raise this number if folded() or its records change, so that it is rebuilt.
-export const foldingVersion = 2;
+export const foldingVersion = 3;
 
 // Characters that Unicode normalization does not decompose, and that keyboards lack or substitute for each other.
 const variants = {

@@ -12,18 +12,20 @@ import type { Contact, PayloadContent, Place, Poll } from './contents.js';
 import type { ConversationHost, Draft } from './conversation_host.js';
 import { ChasquiError } from '../base/error.js';
 import { About_Kind, AboutSchema, Gate, PayloadSchema, type Event, type Payload } from '../gen/proto/client_pb.js';
+import { completeAbove, withoutRange, type Gap } from './gaps.js';
 import { clearedUpTo, hiddenUpTo } from './hidden.js';
-import { findUnread, loadPage, numberIn, type HistoryOptions } from './history.js';
+import { findFirstUnread, findUnread, loadPage, numberIn, type HistoryOptions, type ReadPage } from './history.js';
 import { encodePreview } from '../previews/link_preview.js';
 import { Message, type SendOptions } from './message.js';
-import type { ConversationState, Sent } from '../device/news.js';
+import type { ConversationState, News, Sent } from '../device/news.js';
 import type { Parents } from './parents.js';
 import type { Person } from '../people/person.js';
 import { ReceiptTracker } from './receipt_tracker.js';
-import { isCallStep, Remarks } from './remarks.js';
+import { isCallStep, isRemark, Remarks } from './remarks.js';
 import type { FileLinks } from '../files/shared_file.js';
 import { conversationMethods } from '../signatures.js';
 import { stripFiles } from '../files/strip_files.js';
+import { Timeline, type TimelineOptions } from './timeline.js';
 
 declare module './parents.js' {
   interface Parents {
@@ -32,6 +34,7 @@ declare module './parents.js' {
 }
 
 const messagesMax = 5_000; // kept; older ones are asked for again
+const unreadCountedMax = 100; // Beyond this, firstUnread() starts from the read watermark.
 
 /** A direct conversation, or the base of a `Group`. Get one from `account.conversation()`. */
 export class Conversation extends ChatControls {
@@ -47,6 +50,7 @@ export class Conversation extends ChatControls {
   #last: Message | undefined; // that has a number
   #lastSent: Message | undefined;
   #readElsewhere = 0;
+  #lastArrived = 0; // the number of a message that may still wait for its sender's name
 
   constructor(account: Parents['account'], state: ConversationState) {
     super(state);
@@ -85,6 +89,21 @@ export class Conversation extends ChatControls {
   }
   protected get lastIncludingHidden(): Message | undefined {
     return this.#last;
+  }
+  /** @internal */
+  get lacksLastMessage(): boolean {
+    // Only reactions may follow a gap.
+    if (this.hasGaps && Math.max(this.#last?.number ?? 0, this.#lastArrived) <= completeAbove(this.state.gaps))
+      return true;
+    return !this.#last && this.#lastArrived === 0 && (this.state.lastSeq ?? 0) > clearedUpTo(this.state.hidden);
+  }
+  /**
+   * With `recentFirst`, the time since which this device has all messages. Older ones need a connection. It is undefined
+   * if the device has the whole conversation.
+   */
+  get storedSince(): Date | undefined {
+    const gap = this.state.gaps?.at(-1);
+    return gap && gap.last > clearedUpTo(this.state.hidden) ? new Date(gap.nextMs) : undefined;
   }
   /** The number of unread messages. */
   get unread(): number {
@@ -189,6 +208,7 @@ export class Conversation extends ChatControls {
       prepareFiles: () => [],
       ...extras,
     });
+    this.#announce(message);
     return message;
   }
   // Internal: what is no message of its own. Resolves once it is accepted.
@@ -217,20 +237,35 @@ export class Conversation extends ChatControls {
   // ---------------------------------------------------------------------------------------------------------- reading
 
   /**
+   * Returns a window of this conversation that follows new, unsent and changed messages, and pages in both directions.
+   * Call its `close()` when you are done.
+   */
+  timeline(options: TimelineOptions = {}): Timeline {
+    return new Timeline(this.host, this, options);
+  }
+  /**
    * Returns a page of messages, oldest first. By default, these are the latest messages. Only the last page has fewer
    * than `limit`.
    *
-   * A browser reads its store, even offline. In Node.js, reactions, votes and edits come from the events that have been
-   * loaded, so page backwards from the end to get all of them.
+   * A browser reads its store, even offline. With `recentFirst`, it reads the rest from the server, and while it is
+   * offline the page ends at `storedSince`. In Node.js, reactions, votes and edits come from the events that have been
+   * loaded, unless you pass `reactions: true`.
    */
   async history(options: HistoryOptions = {}): Promise<Message[]> {
-    const { before, after, limit = 50, changes = false } = options;
+    return (await this.readHistory(options)).messages;
+  }
+  /** @internal */
+  async readHistory(options: HistoryOptions): Promise<ReadPage> {
+    const { before, after, limit = 50, changes = false, reactions } = options;
+    let isPartial = false;
     const isUpwards = after !== undefined;
     let at = numberIn(this.id, isUpwards ? after : before);
     if (isUpwards) at = Math.max(at ?? 0, clearedUpTo(this.state.hidden));
+    const [low, high] = isUpwards ? [at ?? 0, Infinity] : [0, at ?? Infinity];
     const found: Message[] = [];
     while (found.length < limit) {
-      const page = await loadPage(this.host, this.id, isUpwards, at, limit);
+      const page = await loadPage(this.host, this.id, isUpwards, at, limit, reactions);
+      isPartial = page.isPartial ?? false;
       const messages = page.events
         .map((event) => this.take(event))
         .filter((message) => message !== undefined)
@@ -241,9 +276,20 @@ export class Conversation extends ChatControls {
       at = page.next;
       if (page.isLast || (!isUpwards && at <= clearedUpTo(this.state.hidden))) break;
     }
-    if (found.some(({ isLost }) => isLost)) return this.history(options);
+    if (found.some(({ isLost }) => isLost)) return this.readHistory(options);
+    if (!(isPartial && isUpwards))
+      found.push(...this.#ownBetween(found.at(-1)?.number ?? low, high || Infinity, changes));
     if (found.some((message) => this.receipts.unread.has(message))) void this.#askMarks();
-    return isUpwards ? found.slice(0, limit) : found.slice(-limit);
+    const messages = isUpwards ? found.slice(0, limit) : found.slice(-limit);
+    return { messages, isPartial: isPartial && found.length < limit && this.storedSince !== undefined };
+  }
+  // A browser stores an own message only when its event arrives, which is after the message has been accepted.
+  #ownBetween(after: number, before: number, changes: boolean): Message[] {
+    return [...this.messages]
+      .filter(([number, { isMine }]) => isMine && number > after && number < before && !this.isHidden(number))
+      .sort(([a], [b]) => a - b)
+      .map(([, message]) => message)
+      .filter((message) => changes || message.content.kind !== 'change');
   }
   // Of what another device has sent nobody tells how far it is, unless it is asked for.
   async #askMarks(): Promise<void> {
@@ -270,18 +316,22 @@ export class Conversation extends ChatControls {
   async standing(): Promise<{ pinned: Message[]; timerSeconds: number }> {
     const asked = { conversation: this.id, afterSeq: 0, limit: 1, newest: true };
     const { pins, timerS } = await this.host.ask('history', asked);
-    const pinned = await Promise.all(pins.map((seq) => this.history({ before: Number(seq) + 1, limit: 1 })));
+    const pinned = await Promise.all(
+      pins.map((seq) => this.history({ before: Number(seq) + 1, limit: 1, reactions: false })),
+    );
     return {
       pinned: pinned.flatMap((found, i) => found.filter(({ number }) => number === Number(pins[i]))),
       timerSeconds: timerS,
     };
   }
 
-  /** The oldest unread message that is not hidden. */
+  /** The oldest unread message that is not hidden. Offline, it fails with `UNAVAILABLE` if the device lacks it. */
   async firstUnread(): Promise<Message | undefined> {
+    const found = this.unread > unreadCountedMax ? await findFirstUnread(this.host, this) : undefined;
+    if (found) return found.message;
     const numbers = await findUnread(this.host, this.id, this.unread);
     const first = numbers.findLast((number) => !this.isHidden(number));
-    return first === undefined ? undefined : (await this.history({ before: first + 1, limit: 1 }))[0];
+    return first === undefined ? undefined : (await this.history({ before: first + 1, limit: 1, reactions: false }))[0];
   }
   /**
    * Marks the conversation as read, up to the optional message or number, and undoes `markUnread()`. It does not wait
@@ -313,7 +363,7 @@ export class Conversation extends ChatControls {
     if (this.isGroup) throw new ChasquiError('INVALID_ARGUMENT', 'a group cannot be blocked: call group.leave()');
     // Unblocking a user to whom one has written results in OPEN, not in REQUEST.
     const result = await this.host.ask('setGate', { conversation: this.id, user: this.#otherUser, gate });
-    this.state = { ...this.state, gate: result ?? gate };
+    this.update({ gate: result ?? gate });
   }
 
   // --------------------------------------------------------------------------------------- internal: for the account
@@ -345,6 +395,39 @@ export class Conversation extends ChatControls {
     this.state = { ...this.state, ...change };
     for (const event of last) this.take(event);
     for (const { user, deliveredSeq, readSeq } of marks) this.onMarks(user, deliveredSeq, readSeq);
+    // Each event changes `taken`, which no view shows.
+    if (Object.keys(change).some((name) => name !== 'taken')) this.host.views.changed(this);
+  }
+  /** @internal */
+  onArrived(event: Event): void {
+    this.update({ taken: Number(event.seq) });
+    if (!isRemark(event)) this.#lastArrived = Number(event.seq);
+  }
+  /** @internal */
+  onSkipped(gaps: Gap[]): void {
+    this.update({ gaps });
+    for (const view of this.host.views.of(this)) view.onSkipped(completeAbove(gaps));
+  }
+  /** @internal */
+  onBackfilled({ gaps, remarks, last }: Extract<News, { kind: 'backfilled' }>): void {
+    this.state = { ...this.state, gaps }; // Most pages change nothing that a view shows.
+    if (last) this.take(last);
+    for (const remark of remarks) {
+      const target = this.messages.get(Number(remark.about?.seq));
+      if (target) this.take(remark);
+      target?.changed();
+    }
+    if (gaps.length === 0) this.host.views.changed(this);
+  }
+  /** @internal */
+  get hasGaps(): boolean {
+    return completeAbove(this.state.gaps) > 0;
+  }
+  onMessageChanged(message: Message): void {
+    this.host.views.changed(this, message);
+  }
+  #announce(message: Message): void {
+    for (const view of this.host.views.of(this)) view.onMessage(message);
   }
 
   // Of an event of any kind: the message or change that it is; undefined if it is about one.
@@ -359,6 +442,8 @@ export class Conversation extends ChatControls {
     if (event.body.case !== 'change' && kind !== About_Kind.NOTHING && kind !== About_Kind.REPLY) {
       const payload = event.body.case === 'payload' ? fromBinary(PayloadSchema, event.body.value) : undefined;
       this.#remarksOf(Number(event.about?.seq ?? 0n)).take(seq, event.sender, payload, kind, Number(event.timeMs));
+      const target = this.messages.get(Number(event.about?.seq));
+      if (target) this.onMessageChanged(target);
       return undefined;
     }
     // The core reports no rewind for a lost message that it had not received yet.
@@ -383,8 +468,10 @@ export class Conversation extends ChatControls {
     this.messages.set(seq, message);
     if (seq >= (this.#last?.number ?? 0)) this.#last = message;
     if (message.isMine && message.state !== 'read' && !message.isRemark) this.receipts.add(message);
+    this.#announce(message);
     for (const [oldest, old] of this.messages) {
       if (this.messages.size <= messagesMax) break;
+      if (this.host.views.of(this).some((view) => view.holds(oldest))) continue;
       this.messages.delete(oldest);
       this.#remarks.delete(oldest);
       this.receipts.unread.delete(old);
@@ -393,9 +480,11 @@ export class Conversation extends ChatControls {
 
   // Drops the events above `last`. Returns the numbers of the remaining messages that those events had modified.
   rewind(last: number): number[] {
-    const { taken, lastSeq = 0, hidden } = this.state;
+    const { taken, lastSeq = 0, hidden, gaps = [] } = this.state;
+    this.state = { ...this.state, gaps: withoutRange(gaps, last + 1, Infinity, this.host.serverTimeMs) };
     this.update({ taken: Math.min(taken, last), lastSeq: Math.min(lastSeq, last), hidden: hiddenUpTo(hidden, last) });
     this.receipts.rewind(last);
+    this.#lastArrived = 0;
     this.#readElsewhere = Math.min(this.#readElsewhere, last);
     this.#dropLost([...this.#remarks.keys()].filter((seq) => seq > last));
     return [...this.#remarks].flatMap(([seq, remarks]) => (remarks.rewind(last) && this.messages.has(seq) ? seq : []));
@@ -434,6 +523,7 @@ export class Conversation extends ChatControls {
   left(sent: Sent): Message {
     const message = Message.left(this, this.host.me, sent);
     if (!message.isRemark) this.#lastSent = message;
+    this.#announce(message);
     return message;
   }
 

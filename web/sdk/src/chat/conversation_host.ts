@@ -8,6 +8,7 @@ import type { Attached, Operations } from '../device/news.js';
 import type { Parents } from './parents.js';
 import type { Person } from '../people/person.js';
 import type { RestoreLog } from '../restore/restore_log.js';
+import type { Views } from './views.js';
 
 export interface Draft extends Omit<Parameters<Operations['send']>[0], 'conversation' | 'key' | 'files'> {
   prepareFiles: () => Attached[] | Promise<Attached[]>;
@@ -19,9 +20,13 @@ export interface ConversationHost {
   readonly deviceNumber: number;
   readonly core: Core;
   readonly isOnline: boolean;
+  readonly isSynced: boolean;
   readonly serverTimeMs: number;
   readonly lifetime: Lifetime;
   readonly restores: RestoreLog;
+  readonly views: Views;
+  readonly conversations: Parents['conversation'][];
+  readonly sending: Message[];
 
   // Runs an operation on the device, which may be in another tab.
   ask<Name extends keyof Operations>(name: Name, ...args: Parameters<Operations[Name]>): ReturnType<Operations[Name]>;

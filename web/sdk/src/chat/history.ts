@@ -16,15 +16,26 @@ export interface HistoryOptions {
   limit?: number;
   /** Includes the changes of a group. */
   changes?: boolean;
+  /**
+   * Whether the messages need their current reactions, votes and call outcomes. For messages that the device has not
+   * stored, the server then scans all later events. Pass false if you show only the content, as in a quote. The default
+   * is true with `recentFirst`, and otherwise false.
+   */
+  reactions?: boolean;
 }
 
 const pageEvents = 100;
 
+export interface ReadPage {
+  messages: Message[];
+  isPartial: boolean; // as in Page
+}
 export interface Page {
   events: Event[];
   next: number; // where the one behind it begins
   isLast: boolean;
   isKept: boolean; // with all that was said about them
+  isPartial?: boolean | undefined; // The device is offline, and lacks what lies behind it.
 }
 
 // Throws if `message` is lost or belongs to another conversation, because its number would identify another message.
@@ -48,13 +59,21 @@ async function readPage(
   isUpwards: boolean,
   at: number | undefined,
   limit: number,
+  reactions?: boolean,
 ): Promise<Page> {
   const [before, after] = isUpwards ? [undefined, at] : [at, undefined];
-  const kept = await account.ask('kept', { conversation, before, after, limit });
+  const kept = await account.ask('kept', {
+    conversation,
+    before,
+    after,
+    limit,
+    omitsReactions: reactions === false,
+    needsRemarks: reactions === true,
+  });
   if (kept) {
-    const { messages, remarks } = kept;
+    const { messages, remarks, isPartial } = kept;
     const next = Number(messages.at(isUpwards ? -1 : 0)?.seq ?? 0n);
-    return { events: [...remarks, ...messages], next, isLast: messages.length < limit, isKept: true };
+    return { events: [...remarks, ...messages], next, isLast: messages.length < limit, isKept: true, isPartial };
   }
   return askPage(account, conversation, isUpwards, at);
 }
@@ -80,20 +99,47 @@ export async function askPage(
   return { events, next: Number(next), isLast: isUpwards ? next >= head : next <= 1n, isKept: false };
 }
 
+function unreadMissingError(): ChasquiError {
+  return new ChasquiError('UNAVAILABLE', 'the first unread message is not on this device: connect to load it');
+}
+
 // Returns the numbers of the last `count` messages from other users, the newest first. Like the unread count, this
 // includes deleted and hidden messages.
 export async function findUnread(account: ConversationHost, conversation: string, count: number): Promise<number[]> {
   const numbers: number[] = [];
   for (let at: number | undefined; numbers.length < count;) {
-    const page = await readPage(account, conversation, false, at, pageEvents);
+    const page = await readPage(account, conversation, false, at, Math.min(2 * count + 6, pageEvents), false);
     for (const event of page.events.reverse()) {
       const isMessage = !event.withheld && event.body.case !== 'change' && !isRemark(event);
       if (isMessage && event.sender !== account.userId) numbers.push(Number(event.seq));
     }
+    if (page.isPartial && numbers.length < count) throw unreadMissingError();
     if (page.isLast) break;
     at = page.next;
   }
   return numbers.slice(0, count);
+}
+
+// Returns the first visible message from another user above the read watermark. Unlike findUnread(), it costs the same
+// for any number of unread messages. Returns undefined if the device does not know the watermark.
+export async function findFirstUnread(
+  account: ConversationHost,
+  conversation: { id: string; readElsewhere: number; readHistory(options: HistoryOptions): Promise<ReadPage> },
+): Promise<{ message: Message | undefined } | undefined> {
+  const mark = await account.ask('readMark', conversation.id).catch(() => undefined); // An older tab has none.
+  if (mark === undefined) return undefined;
+  for (
+    let after: number | undefined = Math.max(mark, conversation.readElsewhere), limit = 8;
+    after !== undefined;
+    limit = pageEvents
+  ) {
+    const { messages: page, isPartial }: ReadPage = await conversation.readHistory({ after, limit, reactions: false });
+    const message = page.find(({ isMine }) => !isMine);
+    if (message) return { message };
+    if (isPartial) throw unreadMissingError();
+    after = page[limit - 1]?.number;
+  }
+  return { message: undefined };
 }
 
 // Loads the messages `numbers` into the conversation, with the edits, reactions and votes up to `untilSeq`.

@@ -102,11 +102,11 @@ export class Inbox {
     await Promise.resolve(); // The application may be about to add more listeners.
     for (let event = this.#next(queue); event; event = this.#next(queue)) {
       const isParked = event === queue.parked[0];
-      const isWanted = this.#isWanted(event, isParked);
+      const isWanted = this.#isWanted(queue, event, isParked);
       if (isWanted) await this.#loadNames(queue.conversation, event);
       if (isWanted && event.seq === 1n) await this.#awaitGate(queue.conversation, event);
       // The listeners may have changed meanwhile. Nothing is awaited between this check and the emission of a message.
-      if (event !== this.#next(queue) || isWanted !== this.#isWanted(event, isParked)) continue;
+      if (event !== this.#next(queue) || isWanted !== this.#isWanted(queue, event, isParked)) continue;
       (isParked ? queue.parked : queue.arrived).shift();
       const message = this.#apply(queue.conversation, event);
       if (!isWanted) queue.parked.push(event);
@@ -116,9 +116,10 @@ export class Inbox {
     }
     queue.isRunning = false;
   }
-  #next({ parked, arrived }: Queue): Event | undefined {
+  #next(queue: Queue): Event | undefined {
+    const { parked, arrived } = queue;
     if (this.#isStopped || this.#historyEndMs === undefined) return undefined;
-    return parked[0] && this.#isWanted(parked[0], true) ? parked[0] : arrived[0];
+    return parked[0] && this.#isWanted(queue, parked[0], true) ? parked[0] : arrived[0];
   }
   #nameOf(event: Event): InboxEvent {
     if (event.body.case === 'change') return 'group';
@@ -130,9 +131,9 @@ export class Inbox {
   }
   // Once the application takes messages, other events must not hold them up. once() waits for a future event of those
   // other kinds, so it does not release a parked one.
-  #isWanted(event: Event, isParked: boolean): boolean {
+  #isWanted({ conversation }: Queue, event: Event, isParked: boolean): boolean {
     const name = this.#nameOf(event);
-    if (this.#isSkipped(event)) return true;
+    if (this.#isSkipped(event) || this.#host.views.of(conversation).length > 0) return true;
     if (name === 'message') return this.#listeners.has(name);
     return this.#hadMessageListener || this.#listeners.has(name, { countsOnce: !isParked });
   }
@@ -140,7 +141,9 @@ export class Inbox {
   async #loadNames(conversation: Conversation, event: Event): Promise<void> {
     await this.#host.learn(peopleIn(event));
     const lacksTitle = conversation instanceof Group && conversation.name === '' && this.#nameOf(event) === 'message';
-    if (lacksTitle && this.#host.isOnline) await within(lookupMs, Promise.allSettled([conversation.describe()]));
+    // After a skip, the group store fetches the titles of all groups in their order.
+    if (lacksTitle && this.#host.isOnline && !conversation.hasGaps)
+      await within(lookupMs, Promise.allSettled([conversation.describe()]));
   }
   // A first message overtakes the index entry that makes its conversation a request. The conversation's shard already
   // knows, so the message waits while that shard reports a request and the index does not.

@@ -20,6 +20,7 @@ import type { Person } from '../people/person.js';
 import { applyEdit, Remarks } from './remarks.js';
 import type { RestoreLog } from '../restore/restore_log.js';
 import type { FileLinks, SharedFile } from '../files/shared_file.js';
+import { matchesSearch, type MessageFilters } from '../search/message_match.js';
 import { messageMethods } from '../signatures.js';
 
 /**
@@ -60,6 +61,7 @@ type Conversation = Parents['conversation'];
 // The services that a message needs from its conversation. Conversation implements them.
 interface MessageHost {
   readonly account: { readonly lifetime: Lifetime; readonly restores: RestoreLog; report(error: ChasquiError): void };
+  onMessageChanged(message: Message): void;
   person(user: bigint): Person;
   links(number: number): FileLinks;
   send(text: string, options: SendOptions): Message;
@@ -267,6 +269,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     this.changed();
   }
   changed(): void {
+    this.#host.onMessageChanged(this);
     void this.emit('change', this);
   }
   progress(doneBytes: number, ofBytes: number): void {
@@ -352,7 +355,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     const { content } = this;
     return content.kind === 'files' ? content.files : [];
   }
-  /** The text that `Account.search()` matches, which includes file names and poll options. */
+  /** The text that `Account.search()` matches, which includes file names, poll options and a link's title. */
   get searchText(): string {
     return ['deleted', 'expired'].includes(this.content.kind) ? '' : searchTextOf(this.payloadNow);
   }
@@ -362,6 +365,11 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
    */
   get linkPreview(): LinkPreview | undefined {
     return decodePreview(this.payloadNow, this.text);
+  }
+  /** True if `account.search()` would find the message now. Use it to keep results current as messages change. */
+  matches(words: string, filters: MessageFilters = {}): boolean {
+    const people = this.payloadNow.mentions.map((user) => this.#host.person(user));
+    return matchesSearch(this, people, words, filters);
   }
   /** True if you have starred the message, and it still exists. */
   get isStarred(): boolean {

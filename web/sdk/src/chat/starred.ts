@@ -15,7 +15,9 @@ export async function loadStarred(conversations: Conversation[]): Promise<Messag
   for (const conversation of conversations) {
     const unstar: bigint[] = [];
     for (const number of conversation.settings.starred.reverse()) {
-      const [message] = await conversation.history({ before: number + 1, limit: 1 }).catch(ignoreInaccessible);
+      const [message] = await conversation
+        .history({ before: number + 1, limit: 1, reactions: false })
+        .catch(ignoreInaccessible);
       if (message?.number !== number) continue;
       if (message.isStarred) found.push(message);
       else unstar.push(BigInt(number));

@@ -2,21 +2,23 @@
 //
 // An account's device at work, for whoever holds its store: client core, transport, names and files in one place.
 import { settingsOf } from '../accounts/anonymous_api.js';
+import { Backfill } from './backfill.js';
 import { idBytes, isGroup, otherOf, toHex } from '../base/bytes.js';
 import { CallSteps } from '../calls/call_steps.js';
 import { applyToChatFacts, chatFactsOf, rewindChatFacts } from '../chat/chat_facts.js';
 import { ChatWriter } from '../chat/chat_writer.js';
-import { pictureId } from '../chat/contents.js';
+import { pictureId, shownBy } from '../chat/contents.js';
 import type { Core } from './core.js';
 import { asError, ChasquiError, closedError, totpSetupError } from '../base/error.js';
 import { FactStore } from '../accounts/fact_store.js';
-import { ErrorDetails_Reason, type GroupDescription } from '../gen/proto/client_pb.js';
+import { ErrorDetails_Reason, type GroupDescription, type Search, type SearchPage } from '../gen/proto/client_pb.js';
 import type { Happening, NamesAsked } from '../gen/web/core/web_pb.js';
 import { GroupStore } from '../groups/group_store.js';
+import { HistoryReader } from './history_reader.js';
 import { HttpApi } from '../net/http_api.js';
 import { postOnce, postToAny, sendRequest, type HttpRequest } from '../net/http_request.js';
 import { Incoming } from './incoming.js';
-import { linkOfDevice, secretBytes } from '../accounts/login.js';
+import { linkOfDevice, secretBytes, type StoreOptions } from '../accounts/login.js';
 import { Names } from '../people/names.js';
 import type {
   EndCause,
@@ -29,6 +31,7 @@ import type {
   OwnDevice,
   Place,
   Position,
+  SearchResult,
   Shown,
   StoredRefusal,
 } from './news.js';
@@ -37,18 +40,22 @@ import { keyOf, Outgoing } from './outgoing.js';
 import { normalizeTotp } from '../base/pasted.js';
 import type { Holder, Login, Platform, Store } from '../platform.js';
 import { quietOf } from '../push/quiet.js';
-import { settingEntries } from '../accounts/setting.js';
+import { nicknameSetting, settingEntries } from '../accounts/setting.js';
 import { privacyOf } from '../accounts/privacy.js';
 import { RefusalStore } from '../chat/refusal_store.js';
-import { search } from '../search/search.js';
+import { searchDevice } from '../search/device_search.js';
 import { expectResponse, type RequestBody, type ResponseBody } from './requests.js';
-import { Backoff } from '../net/retry.js';
+import { Backoff, isTransient, isTransientOrRateLimited } from '../net/retry.js';
 import { parseServers } from '../net/servers.js';
-import { Transport } from './transport.js';
+import { Transport, type Hooks } from './transport.js';
 import { authorization, linkTo } from '../files/uploads.js';
 
 const mentionsMax = 50;
+const pageRequests = ['history', 'describeGroup', 'askMarks', 'askReceipts'];
+const recentEvents = 64; // see client::Config
+const usualHistoryBytes = 200_000_000;
 const clockDriftMsMax = 250;
+const searchRetryMs = 4_000; // An incomplete result is better than a long wait.
 
 export class Device implements Operations, Holder {
   readonly #core: Core;
@@ -70,19 +77,25 @@ export class Device implements Operations, Holder {
   #offline: (() => void)[] = []; // waiting for the connection
   readonly #groups = new Map<string, Promise<GroupDescription>>(); // as of this connection
   readonly #incoming: Incoming;
+  readonly #backfill: Backfill | undefined;
+  readonly #reader: HistoryReader;
+  readonly #isRecentFirst: boolean;
   readonly #groupStore: GroupStore;
   readonly #chats: ChatWriter;
   #endCause: EndCause = 'other';
   #serverAheadMs = 0; // as the listeners know it
+  #unsynced: (() => void)[] = []; // waiting for the sync
   #logouts: (() => void)[] = []; // waiting for the device to end
   #renewals: (() => void)[] = []; // waiting for a new secret
 
-  private constructor(core: Core, platform: Platform, store: Store, login: Login) {
+  private constructor(core: Core, platform: Platform, store: Store, login: Login, options: StoreOptions) {
+    const { recentFirst = false, historyBytesMax = usualHistoryBytes } = options;
+    this.#isRecentFirst = recentFirst;
     this.#core = core;
     this.#platform = platform;
     this.#store = store;
     this.#login = login;
-    this.#transport = new Transport(core, platform, store, login, {
+    const hooks: Hooks = {
       hear: (happening) => {
         this.#hear(happening);
       },
@@ -92,13 +105,24 @@ export class Device implements Operations, Holder {
       failed: (why, cause) => {
         this.#end(why, cause);
       },
-    });
+    };
+    this.#transport = new Transport(core, platform, store, login, hooks, recentFirst ? recentEvents : 0);
     if (store.archive) {
       store.archive.serverTimeMs = () => Date.now() + this.#transport.serverAheadMs;
       store.archive.untrustedForMs = () => this.#transport.untrustedForMs;
+      this.#backfill = new Backfill(store.archive, this.#transport, this.#tell.bind(this), historyBytesMax);
     }
+    this.#reader = new HistoryReader(store.archive, {
+      connection: () => ({ isOnline: this.#isOnline, isSynced: this.#isSynced }),
+      history: (page) => this.history(page),
+      search: async (value) => expectResponse(await this.request({ case: 'search', value }), 'search'),
+    });
     this.#incoming = new Incoming(store, this.#transport, () => this.#login, this.#tell.bind(this));
     this.#groupStore = new GroupStore(store, this.#transport, (news) => this.#tell(news));
+    this.#groupStore.onFetched = (group, found) => {
+      if (found) this.#incoming.saveGroup(group, { title: found.title, picture: pictureId(found.picture) });
+      else this.#findFormerTitle(group).catch(() => undefined); // The group then has no name.
+    };
     this.#chats = new ChatWriter({
       transport: this.#transport,
       incoming: this.#incoming,
@@ -128,13 +152,20 @@ export class Device implements Operations, Holder {
     this.#callSteps = new CallSteps(this.#outgoing, this.#transport);
   }
 
-  static async open(core: Core, platform: Platform, store: Store, login: Login): Promise<Device> {
-    const device = new Device(core, platform, store, login);
+  static async open(
+    core: Core,
+    platform: Platform,
+    store: Store,
+    login: Login,
+    options: StoreOptions,
+  ): Promise<Device> {
+    const device = new Device(core, platform, store, login, options);
     await device.#facts.load();
     await device.#names.migrate(store);
     await device.#refusals.load();
     await device.#outgoing.load();
     await device.#incoming.load();
+    device.#backfill?.load();
     await device.#groupStore.load(device.#incoming.coreStates());
     device.#transport.start();
     device.#revokeReplacedDevice().catch(() => undefined); // The next run tries again.
@@ -182,13 +213,19 @@ export class Device implements Operations, Holder {
     this.#endCause = cause;
     this.#isOnline = this.#isSynced = false;
     this.#outgoing.stopUploads();
+    this.#backfill?.stop();
     this.#groupStore.pause();
     this.#transport.rejectRequests(why);
     this.#tell({ kind: 'ended', code: why.code, reason: why.message, cause });
-    for (const wake of [...this.#offline.splice(0), ...this.#logouts.splice(0), ...this.#renewals.splice(0)]) wake();
+    for (const waiting of [this.#offline, this.#unsynced, this.#logouts, this.#renewals])
+      for (const wake of waiting.splice(0)) wake();
   }
   async #online(): Promise<void> {
     if (!this.#ended && !this.#isOnline) await new Promise<void>((resolve) => this.#offline.push(resolve));
+    if (this.#ended) throw this.#ended;
+  }
+  async #synced(): Promise<void> {
+    if (!this.#ended && !this.#isSynced) await new Promise<void>((resolve) => this.#unsynced.push(resolve));
     if (this.#ended) throw this.#ended;
   }
   async #verifyLogin(): Promise<void> {
@@ -228,7 +265,9 @@ export class Device implements Operations, Holder {
         const conversations = this.#incoming.coreStates();
         this.#tell({ kind: 'synced', conversations });
         this.#groupStore.onSynced(conversations);
+        this.#backfill?.onSynced();
         this.#tellConnection(true, true);
+        for (const go of this.#unsynced.splice(0)) go();
         return;
       }
       case 'rewound': {
@@ -236,6 +275,7 @@ export class Device implements Operations, Holder {
         if (last === 0 && !isGroup(id)) this.#names.forget(otherOf(id, BigInt(this.#login.user)));
         rewindChatFacts(this.#facts, id, last);
         this.#outgoing.rewind(id, last);
+        this.#reader.onRewind();
         this.#groupStore.onRewind(id, last);
         this.#incoming.rewind(id, last, Number(body.value.last) - last);
         return;
@@ -249,6 +289,19 @@ export class Device implements Operations, Holder {
         if (event) this.#incoming.add(conversation, event);
         return;
       }
+      case 'skip': {
+        const { conversation = new Uint8Array(), last = 0n } = body.value.range ?? {};
+        const id = toHex(conversation);
+        this.#facts.invalidate(`chat/${id}`);
+        this.#groups.delete(id);
+        this.#groupStore.onSkip(id, Number(last));
+        this.#backfill?.onSkip(body.value);
+        return;
+      }
+      case 'backfilled':
+        this.#backfill?.onPage(body.value);
+        this.#incoming.applyRetentionTo(body.value.events);
+        return;
       case 'sendAccepted': {
         const { conversation, outboxSeq, seq, timeMs, recipientIsSuspended } = body.value;
         const place = { conversation: toHex(conversation), outboxSeq: Number(outboxSeq) };
@@ -331,6 +384,18 @@ export class Device implements Operations, Holder {
   // Follows a request that may change the ways into the account. Even a failed one may have taken effect.
   #changesAccess<Result>(request: Promise<Result>): Promise<Result> {
     return request.finally(() => ['devices', 'details', 'grants'].forEach((key) => this.#facts.renew(key)));
+  }
+  // A former member gets no description, and the device may have skipped the event that has named the group.
+  async #findFormerTitle(conversation: string): Promise<void> {
+    const kept = this.#store.archive?.conversation(conversation);
+    if (!kept?.gaps || kept.title !== undefined) return;
+    const { events } = await this.history({ conversation, afterSeq: 0, limit: 200, newest: false });
+    const title = events
+      .flatMap(({ body }) => (body.case === 'change' ? (shownBy(body.value).title ?? []) : []))
+      .at(-1);
+    if (title === undefined) return;
+    this.#incoming.saveGroup(conversation, { title });
+    this.#tell({ kind: 'titled', conversation, title });
   }
   #onGroupChange(group: string, seq: bigint, isOwn: boolean): void {
     this.#groups.delete(group);
@@ -462,12 +527,47 @@ export class Device implements Operations, Holder {
     return bodyOf(await this.#asked({ case: 'history', value: ask }), 'history').value;
   }
   kept(stretch: Parameters<Operations['kept']>[0]): Promise<KeptEvents | undefined> {
-    const { archive } = this.#store;
-    if (!archive || (this.#isOnline && !this.#isSynced && !stretch.isReceived)) return Promise.resolve(undefined);
-    return archive.page(stretch);
+    const isSyncing = this.#isOnline && !this.#isSynced && !stretch.isReceived;
+    const isLacking = !this.#store.archive || (isSyncing && !this.#isRecentFirst);
+    if (isLacking && !stretch.needsRemarks) return Promise.resolve(undefined);
+    // A whole page means that the user has opened the conversation.
+    if (stretch.limit > 1) this.#transport.tell({ case: 'prefer', value: idBytes(stretch.conversation) });
+    return this.#reader.read(stretch);
   }
-  search(what: Parameters<Operations['search']>[0]): Promise<Found[]> {
-    return this.#store.archive ? search(this.#store.archive, what) : Promise.resolve([]);
+  readMark(conversation: string): Promise<number | undefined> {
+    if (!this.#isRecentFirst) return Promise.resolve(undefined);
+    const { conversations } = this.#transport.call({ case: 'state', value: {} });
+    return Promise.resolve(
+      Number(conversations.find((one) => toHex(one.conversation) === conversation)?.readMark ?? 0n),
+    );
+  }
+  findMessages(what: Parameters<Operations['search']>[0]): Promise<SearchResult> {
+    const host = {
+      archive: this.#store.archive,
+      user: this.#login.user,
+      connection: () => ({ isOnline: this.#isOnline, isSynced: this.#isSynced }),
+      until: (state: string) => (state === 'synced' ? this.#synced() : this.#online()),
+      conversations: () => this.#incoming.coreStates(),
+      people: () => this.#namedPeople(),
+      ask: (search: Search) => this.#askSearch(search),
+    };
+    return searchDevice(host, what);
+  }
+  // Unlike #asked(), this does not wait for a connection.
+  #askSearch(value: Search): Promise<SearchPage> {
+    return new Backoff(searchRetryMs, undefined, isTransientOrRateLimited).run(async () => {
+      if (!this.#isOnline) throw new ChasquiError('CANCELLED', 'the connection was lost during the search');
+      const answer = await this.#transport.ask({ case: 'request', value: { body: { case: 'search', value } } });
+      return expectResponse(bodyOf(answer, 'response').value.body, 'search');
+    });
+  }
+  #namedPeople(): { id: string; name: string }[] {
+    const settings = settingEntries(this.#transport.tell({ case: 'settings', value: {} })?.settings);
+    const nicknames = settings.filter(({ name }) => name === nicknameSetting);
+    return [...this.#names.all(), ...nicknames.map(({ key, value }) => ({ id: key, name: value }))];
+  }
+  async search(what: Parameters<Operations['search']>[0]): Promise<Found[]> {
+    return (await this.findMessages({ ...what, isLocal: true })).found;
   }
   searchPage(what: Parameters<Operations['search']>[0]): Promise<Found[]> {
     return this.search(what);
@@ -486,11 +586,9 @@ export class Device implements Operations, Holder {
   #described(group: string): Promise<GroupDescription> {
     let described = this.#groups.get(group);
     if (!described) {
-      const response = this.#asked({ case: 'describeGroup', value: idBytes(group) }).then((answer) => {
-        const { value } = bodyOf(answer, 'group');
-        this.#incoming.saveGroup(group, { title: value.title, picture: pictureId(value.picture) });
-        return value;
-      });
+      const response = this.#asked({ case: 'describeGroup', value: idBytes(group) }).then(
+        (answer) => bodyOf(answer, 'group').value,
+      );
       described = this.#groupStore.observe(group, response);
       described.catch(() => this.#groups.delete(group));
       this.#groups.set(group, described);
@@ -500,9 +598,13 @@ export class Device implements Operations, Holder {
   keepLink(link: Parameters<Operations['keepLink']>[0]): Promise<void> {
     return this.#groupStore.keepLink(link);
   }
-  // Asked again if the connection breaks before the answer.
+  // Asked again if the connection breaks before the answer. The reads that count as pages are also repeated if they are
+  // rate-limited, because that limit refills within moments, and the device's own sync often exhausts it.
   async #asked(what: Parameters<Transport['ask']>[0]): Promise<Happening> {
-    const backoff = new Backoff();
+    const isScan =
+      what.case === 'request' && what.value.body?.case === 'search' && what.value.body.value.about !== undefined;
+    const isPage = pageRequests.includes(what.case) || (what.case === 'lookUp' && !what.value.handle) || isScan;
+    const backoff = new Backoff(Infinity, undefined, isPage ? isTransientOrRateLimited : isTransient);
     for (;;) {
       await this.#online();
       try {

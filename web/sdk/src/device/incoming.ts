@@ -156,6 +156,10 @@ export class Incoming {
     this.#cutoffMs = cutoffMs;
     this.applyRetention();
   }
+  // A backfill can bring messages that the server has not erased yet.
+  applyRetentionTo([oldest]: Event[]): void {
+    if (oldest && oldest.timeMs < this.#cutoffMs) this.applyRetention();
+  }
   // Erases the messages below the server's cutoff from the archive and from memory. The core covers the journal.
   applyRetention(): void {
     if (this.#cutoffMs <= 0) return;

@@ -16,6 +16,7 @@ import type {
   ReceiptsOf,
   SetPrivacy,
 } from '../gen/proto/client_pb.js';
+import type { Gap } from '../chat/gaps.js';
 import type { GroupIntent } from '../groups/group_intent.js';
 import type { HttpRequest } from '../net/http_request.js';
 import type { Person } from '../people/person.js';
@@ -144,6 +145,10 @@ export type News =
   | { kind: 'gate'; conversation: string; gate: Gate; isInvitation: boolean }
   | { kind: 'call'; update: CallUpdate }
   | { kind: 'hidden'; conversation: string }
+  | { kind: 'skipped'; conversation: string; gaps: Gap[] } // The events above the last gap follow.
+  // `last` is set if it is now the conversation's last stored message.
+  | { kind: 'backfilled'; conversation: string; gaps: Gap[]; remarks: Event[]; last: Event | undefined }
+  | { kind: 'titled'; conversation: string; title: string } // from a skipped event
   | { kind: 'quiet'; quiet: QuietSettings }
   | { kind: 'settings'; settings: Setting[] } // all of them
   | { kind: 'clock'; serverAheadMs: number } // the server's time minus this device's
@@ -176,6 +181,8 @@ export interface KeptConversation {
   lastExpires?: number; // ms
   erasedUpTo?: number; // The retention period has erased the messages up to this one.
   hidden?: number[]; // as in ConversationState
+  gaps?: Gap[];
+  backfilledBytes?: number; // counts towards the budget for history
   title?: string; // of a group
   picture?: string; // likewise: its hash; "": none
   marks?: { user: bigint; deliveredSeq: number; readSeq: number }[];
@@ -187,19 +194,25 @@ export interface Stretch {
   after: number | undefined;
   limit: number;
   isReceived?: boolean; // The device has this range, even if it is still syncing.
+  needsRemarks?: boolean; // The device reads from the server even without `recentFirst`, instead of returning undefined.
+  omitsReactions?: boolean; // The server need not be scanned for reactions, votes and the steps of calls.
 }
 export interface SearchQuery {
   words: string;
   conversation: string | undefined;
   limit: number;
   before: number | undefined;
-  has: 'media' | 'files' | 'links' | 'calls' | undefined;
+  has: 'media' | 'files' | 'links' | 'mentions' | 'calls' | undefined;
   from?: string | undefined; // a user ID
+  sinceMs?: number | undefined;
+  untilMs?: number | undefined;
+  isLocal?: boolean | undefined; // The server is not asked.
   cursor?: string | undefined;
 }
 export interface KeptEvents {
   messages: Event[]; // and changes of a group, ascending
   remarks: Event[]; // edits, reactions, ... about them
+  isPartial?: boolean; // The device is offline, and the page ends at messages that it does not have.
 }
 
 export interface ConversationState {
@@ -217,6 +230,7 @@ export interface ConversationState {
   title?: string | undefined;
   picture?: string | undefined;
   group?: StoredGroup | undefined;
+  gaps?: Gap[];
   last?: Event[];
   marks?: KeptConversation['marks'];
 }
@@ -250,6 +264,11 @@ export interface Overview {
 export interface Found {
   conversation: string;
   events: Event[]; // the message, and its last edit
+}
+
+export interface SearchResult {
+  found: Found[];
+  isComplete: boolean;
 }
 
 // A message that is forwarded.
@@ -325,8 +344,12 @@ export interface Operations {
   history(page: { conversation: string; afterSeq: number; limit: number; newest: boolean }): Promise<HistoryPage>;
   // undefined: the server knows more, or nothing is kept.
   kept(stretch: Stretch): Promise<KeptEvents | undefined>;
+  // How far the user has read, if the device knows that.
+  readMark(conversation: string): Promise<number | undefined>;
+  findMessages(what: SearchQuery): Promise<SearchResult>;
+  // The tabs of older versions call these two, and offer only them. The second supports `from` and `cursor`.
   search(what: SearchQuery): Promise<Found[]>;
-  searchPage(what: SearchQuery): Promise<Found[]>; // the same, for queries with `from` or `cursor`
+  searchPage(what: SearchQuery): Promise<Found[]>;
   receipts(of: { conversation: string; seq: number }): Promise<ReceiptsOf>;
   marks(conversation: string): Promise<MarksPage>;
   describe(group: string): Promise<GroupDescription>;

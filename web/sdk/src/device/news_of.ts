@@ -105,7 +105,7 @@ export function bodyOf<Case extends NonNullable<Happening['body']['case']>>(
 
 // A conversation as the core has it, and as far as it is kept here.
 export function stateOf(one: Conversation, kept: Partial<KeptConversation> = {}): ConversationState {
-  const { title, picture, last = [], marks = [] } = kept;
+  const { title, picture, last = [], marks = [], gaps = [] } = kept;
   return {
     conversation: toHex(one.conversation),
     taken: Number(one.taken),
@@ -120,6 +120,7 @@ export function stateOf(one: Conversation, kept: Partial<KeptConversation> = {})
     picture,
     last: last.map((event) => fromBinary(EventSchema, event)),
     marks,
+    gaps,
   };
 }
 

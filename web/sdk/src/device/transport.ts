@@ -67,7 +67,7 @@ export class Transport {
   #probeAfterMs = 0;
   #moveAfterMs = 0;
 
-  constructor(core: Core, platform: Platform, store: Store, login: Login, hooks: Hooks) {
+  constructor(core: Core, platform: Platform, store: Store, login: Login, hooks: Hooks, recentEvents = 0) {
     this.#platform = platform;
     this.#store = store;
     this.#hooks = hooks;
@@ -82,6 +82,7 @@ export class Transport {
       seed: platform.random(32),
       program: `chasqui-js, ${platform.name}`,
       retryCapMs,
+      recentEvents,
       journal: store.records,
     });
     this.#shortBytes = store.sizeBytes / 8; // it may be long already

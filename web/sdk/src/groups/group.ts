@@ -5,6 +5,7 @@ import { create, fromBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { fromHex, idBytes, toHex } from '../base/bytes.js';
 import { guard } from '../base/checks.js';
 import { pictureId } from '../chat/contents.js';
+import type { Gap } from '../chat/gaps.js';
 import { Conversation } from '../chat/conversation.js';
 import { download } from '../files/download.js';
 import { ChasquiError } from '../base/error.js';
@@ -45,13 +46,15 @@ const pictureBytesMax = 16 * 1024 * 1024;
  */
 export class Group extends Conversation {
   #lastEdit = 0; // the number of the newest change of the title or picture
+  #isOutdated = { title: false, picture: false }; // in `state`, because a skipped event may have changed it
   #described: GroupDescription | undefined;
   #describing: Promise<GroupDescription> | undefined;
   #decoded: { hex: string; group: GroupDescription } | undefined;
   #sharing: Promise<unknown> = Promise.resolve();
 
   override get name(): string {
-    return this.invitation?.title ?? this.#described?.title ?? this.state.title ?? this.#stored?.title ?? '';
+    const described = this.#described ?? (this.#isOutdated.title ? this.#stored : undefined);
+    return this.invitation?.title ?? described?.title ?? this.state.title ?? this.#stored?.title ?? '';
   }
 
   /**
@@ -85,6 +88,7 @@ export class Group extends Conversation {
   get pictureId(): string | undefined {
     if (this.#described) return pictureId(this.#described.picture);
     const stored = this.#stored;
+    if (stored && this.#isOutdated.picture) return pictureId(stored.picture);
     return this.state.picture ?? (stored && pictureId(stored.picture));
   }
   /** Downloads the group picture, of at most 16 MiB. The result is empty if there is none. */
@@ -295,15 +299,23 @@ export class Group extends Conversation {
     this.forget(number > this.#lastEdit ? content : {}); // A parked change is applied after later ones.
     if ('title' in content || 'picture' in content) this.#lastEdit = Math.max(this.#lastEdit, number);
   }
+  /** @internal */
+  override onSkipped(gaps: Gap[]): void {
+    this.#described = this.#describing = undefined;
+    this.#isOutdated = { title: true, picture: true };
+    super.onSkipped(gaps);
+  }
   // It has changed; `now`: how it shows itself.
   forget({ title, picture }: { title?: string; picture?: string } = {}): void {
     this.#describing = undefined;
     if (title !== undefined) {
       this.state = { ...this.state, title };
+      this.#isOutdated.title = false;
       if (this.#described) this.#described.title = title;
     }
     if (picture !== undefined) {
       this.state = { ...this.state, picture };
+      this.#isOutdated.picture = false;
       if (this.#described) this.#described.picture = fromHex(picture) ?? new Uint8Array();
     }
   }

@@ -16,6 +16,7 @@ import type { Transport } from '../device/transport.js';
 
 const fetchGapMs = 100; // This uses half of the default rate of reads.
 const spreadMsPerMember = 10; // The members of a large group must not all fetch each change at once.
+const burstFetches = 20; // So many follow a connection without a gap, which names the groups on the screen.
 const savedBytesPerMs = 500;
 const unlistedLinksMax = 10; // They are being created, or have been revoked.
 
@@ -39,6 +40,8 @@ export class GroupStore {
   readonly #store: Store;
   readonly #transport: Transport;
   readonly #tell: (news: News) => void;
+  // `description` is undefined if the user is no longer a member.
+  onFetched: (group: string, description: GroupDescription | undefined) => void = () => undefined;
   #entries = new Map<string, Entry>();
   readonly #signs = new Map<string, Signs>();
   readonly #due = new Map<string, number>(); // by performance.now()
@@ -46,6 +49,8 @@ export class GroupStore {
   #epoch = 0;
   #lastTicket = 0;
   #isSynced = false;
+  #hasSkipped = false; // on this connection, so that no event may bring a group's title
+  #fetches = 0; // on this connection
   #isFetching = false;
   #nextFetchMs = 0;
   #fetchTimer: ReturnType<typeof setTimeout> | undefined;
@@ -84,6 +89,7 @@ export class GroupStore {
 
   onConnected(epoch: number): void {
     this.#epoch = epoch;
+    this.#fetches = 0;
   }
   onSynced(states: ConversationState[]): void {
     this.#isSynced = true;
@@ -97,8 +103,12 @@ export class GroupStore {
     }
   }
   pause(): void {
-    this.#isSynced = false;
+    this.#isSynced = this.#hasSkipped = false;
     clearTimeout(this.#fetchTimer);
+  }
+  onSkip(group: string, last: number): void {
+    this.#hasSkipped = true;
+    this.onChange(group, last, true);
   }
   onChange(group: string, seq: number, isOwn: boolean): void {
     this.#note(group, { changedAt: Math.max(seq, this.#signsOf(group).changedAt) }, !isOwn);
@@ -144,7 +154,7 @@ export class GroupStore {
   }
   #arm(): void {
     clearTimeout(this.#fetchTimer);
-    if (!this.#isSynced || this.#isFetching) return;
+    if (!(this.#isSynced || this.#hasSkipped) || this.#isFetching) return;
     // The search for the earliest is deferred, because a sync schedules all groups in a row.
     this.#fetchTimer = setTimeout(() => void this.#fetchNext(), Math.max(0, this.#nextFetchMs - performance.now()));
   }
@@ -170,7 +180,7 @@ export class GroupStore {
       if (mayPass) this.#schedule(group, error.retryAfterMs + delayMs(signs.failures++));
     }
     this.#isFetching = false;
-    this.#nextFetchMs = performance.now() + fetchGapMs;
+    this.#nextFetchMs = performance.now() + (this.#hasSkipped && ++this.#fetches < burstFetches ? 0 : fetchGapMs);
     this.#arm();
   }
   #describe(group: string): Promise<GroupDescription> {
@@ -203,11 +213,15 @@ export class GroupStore {
       const description = await response;
       // A restored server may lack a change that it had accepted.
       if (signs.changedAt === head) signs.changedAt = Math.min(head, Number(description.head));
+      this.onFetched(group, description);
       store({ ...entryOf(description), links: this.#entries.get(group)?.links ?? {} });
       return description;
     } catch (error) {
       const wasMember = !signs.isInvitation && (head > 0 || this.#entries.has(group));
-      if (wasMember && asError(error).code === 'PERMISSION_DENIED') store({ isRefused: true });
+      if (wasMember && asError(error).code === 'PERMISSION_DENIED') {
+        store({ isRefused: true });
+        this.onFetched(group, undefined);
+      }
       throw error;
     }
   }

@@ -2,16 +2,14 @@
 import { fromHex } from '../base/bytes.js';
 import { ChasquiError } from '../base/error.js';
 import { sendRequest } from '../net/http_request.js';
-import { saveLogin } from '../accounts/login.js';
+import { saveLogin, type StoreOptions } from '../accounts/login.js';
 import type { Store } from '../platform.js';
 import { parseServers, Servers } from '../net/servers.js';
 
-export interface EmbeddedLoginOptions {
+export interface EmbeddedLoginOptions extends StoreOptions {
   server?: string | string[];
   /** The token that your backend got from `POST /v1/embedded/logins`. */
   token: string;
-  /** The place for the device's state. Each user needs their own. */
-  store: string;
   /** Emits no events for the messages that were sent before this login. */
   skipHistory?: boolean;
 }

@@ -16,6 +16,10 @@ export function isTransient(error: unknown): error is ChasquiError {
   return error instanceof ChasquiError && transientCodes.includes(error.code);
 }
 
+export function isTransientOrRateLimited(error: unknown): error is ChasquiError {
+  return isTransient(error) || (error instanceof ChasquiError && error.code === 'RESOURCE_EXHAUSTED');
+}
+
 // Returns the delay after `retries` earlier retries. Half of it is random, so that clients do not retry in step.
 export function delayMs(retries: number): number {
   return (Math.min(firstDelayMs * 2 ** retries, delayMsMax) * (1 + Math.random())) / 2;
@@ -37,12 +41,14 @@ function sleep(ms: number, signal?: AbortSignal): Promise<void> {
 export class Backoff {
   readonly #budgetMs: number;
   readonly #signal: AbortSignal | undefined;
+  readonly #mayRetry: typeof isTransient;
   #retries = 0;
   #deadlineMs = 0;
   #pendingSinceMs: number | undefined;
 
   // No retry starts later than `budgetMs` after the first failure, or after `signal` aborts.
-  constructor(budgetMs = Infinity, signal?: AbortSignal) {
+  constructor(budgetMs = Infinity, signal?: AbortSignal, mayRetry = isTransient) {
+    this.#mayRetry = mayRetry;
     this.#budgetMs = budgetMs;
     this.#signal = signal;
   }
@@ -59,7 +65,7 @@ export class Backoff {
       this.#pendingSinceMs ??= performance.now();
       if (performance.now() < this.#pendingSinceMs + error.allowedMs) return sleep(delayMs(0), this.#signal);
     }
-    if (!isTransient(error) || this.#retries === retriesMax) throw error;
+    if (!this.#mayRetry(error) || this.#retries === retriesMax) throw error;
     if (this.#retries === 0) this.#deadlineMs = performance.now() + this.#budgetMs;
     const waitMs = error.retryAfterMs + delayMs(this.#retries++);
     if (performance.now() + waitMs > this.#deadlineMs) throw error;

@@ -97,6 +97,10 @@ export class Names {
     const own = String(user) === this.#me.user && { handle: this.#me.handle };
     return this.#facts.get<Profile>(keyOf(user)) ?? { ...unknownProfile(user), ...own };
   }
+  all(): { id: string; name: string }[] {
+    const profiles = this.#facts.all.filter(({ key, value }) => key.startsWith(prefix) && value !== undefined);
+    return profiles.map(({ key, value }) => ({ id: key.slice(prefix.length), name: (value as Profile).name }));
+  }
   // After a restore, two stored profiles may have the same username. The newer one counts.
   known(handle: string): bigint | undefined {
     if (handle === this.#me.handle) return BigInt(this.#me.user);

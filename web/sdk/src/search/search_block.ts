@@ -35,17 +35,42 @@ export interface Searchable {
   bits: number;
 }
 
+// A word of a query. A message also has it if it mentions one of `users`, whose names contain the word.
+export interface Term {
+  text: string; // folded, and without white space
+  users: string[];
+}
+
 export interface Filter {
-  terms: string[]; // folded, and without white space
+  terms: string[][]; // A line must contain one text of each list.
   bits: number;
   from: string | undefined;
+}
+
+// A line lists users as capital letters, which folded text never has. M is a mention that the text displays, and N a
+// user whom the message has notified, where 0 stands for everyone.
+export function tokenOf(kind: 'M' | 'N', user: bigint | string): string {
+  return `${kind}${String(user).replace(/\d/g, (digit) => 'ABCDEFGHIJ'.charAt(Number(digit)))}Z`;
+}
+export function textsOf({ text, users }: Term): string[] {
+  return [text, ...users.map((user) => tokenOf('M', user))];
+}
+export function hasTerms(terms: string[][], text: string): boolean {
+  return terms.every((texts) => texts.some((one) => text.includes(one)));
+}
+
+function lineOf(event: Event, original: Payload, current: Payload): string {
+  const notified = [...original.mentions, ...(event.repliedUser ? [event.repliedUser] : [])];
+  if (event.mentionsEveryone) notified.push(0n);
+  const tokens = [...current.mentions.map((user) => tokenOf('M', user)), ...notified.map((user) => tokenOf('N', user))];
+  return [folded(searchTextOf(current)).replaceAll('\n', ' '), ...tokens].join(' ');
 }
 
 function payloadOf(event: Event | undefined): Payload | undefined {
   return event?.body.case === 'payload' ? fromBinary(PayloadSchema, event.body.value) : undefined;
 }
 
-function bitsOf({ content }: Payload): number {
+export function bitsOf({ content }: Payload): number {
   const files = content.case === 'files' ? content.value : undefined;
   let bits = addressLike.test(content.case === 'text' ? content.value : (files?.caption ?? '')) ? kindBits.links : 0;
   for (const { type } of files?.attachments ?? [])
@@ -69,7 +94,7 @@ export function searchablesOf(events: Event[]): Searchable[] {
     if (!payload || !['text', 'files', 'poll', 'location', 'contact'].includes(payload.content.case ?? '')) return [];
     const edit = edits.get(event.seq);
     const current = applyEdit(payload, payloadOf(edit));
-    const line = folded(searchTextOf(current)).replaceAll('\n', ' ');
+    const line = lineOf(event, payload, current);
     return [{ events: edit ? [event, edit] : [event], line, bits: bitsOf(current) }];
   });
 }
@@ -96,7 +121,7 @@ export function summaryOf(block: Block): Summary {
 // True if the text may match. For a Searchable, which never has `longBit`, the result is exact.
 export function passes(filter: Filter, text: string, bits: number): boolean {
   if ((bits & filter.bits) !== filter.bits) return false;
-  return (bits & longBit) !== 0 || filter.terms.every((term) => text.includes(term));
+  return (bits & longBit) !== 0 || hasTerms(filter.terms, text);
 }
 
 export function mayMatch({ words, senders, bits }: Summary, filter: Filter): boolean {

@@ -153,14 +153,15 @@ export class SearchIndex {
     );
   }
 
-  // The blocks that the conversations should have, without their cleared parts.
+  // The blocks that the conversations should have, without their cleared parts and their gaps.
   *#keys(conversations: Iterable<string>, before = Infinity, finished?: ReadonlySet<string>): Generator<Key> {
     for (const conversation of conversations) {
-      const { hidden = [], lastSeq = 0 } = this.#conversations.get(conversation) ?? {};
+      const { hidden = [], lastSeq = 0, gaps = [] } = this.#conversations.get(conversation) ?? {};
       for (let seq = Math.min(lastSeq, before - 1); seq > clearedUpTo(hidden) && !finished?.has(conversation);) {
         const key = keyOf(conversation, seq);
-        yield key;
-        seq = rangeOf(key).first - 1;
+        const gap = gaps.find(({ first, last }) => first <= seq && seq <= last);
+        if (!gap) yield key;
+        seq = (gap ?? rangeOf(key)).first - 1;
       }
     }
   }

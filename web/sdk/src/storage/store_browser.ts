@@ -3,7 +3,7 @@
 // Each write asks for the disk ("strict": browsers otherwise report it done before), and looks first whether the store
 // is still this tab's: each opening raises the epoch, and a tab that was displaced, e.g. since it was frozen, writes
 // nothing.
-import { Archive, createArchive } from './archive.js';
+import { BrowserArchive, createArchive } from './browser_archive.js';
 import { alone } from '../base/bytes.js';
 import { Database, result } from './database.js';
 import { asError, ChasquiError } from '../base/error.js';
@@ -50,7 +50,7 @@ export class StoreBrowser implements Store {
   readonly #epoch: number;
   #sizeBytes: number;
   #lastKey: number; // of the journal
-  archive: Archive | undefined;
+  archive: BrowserArchive | undefined;
 
   private constructor(
     database: Database,
@@ -83,7 +83,7 @@ export class StoreBrowser implements Store {
         }
         return new StoreBrowser(database, epoch, Number(last?.key ?? 0), records.flat(), said);
       });
-      store.archive = await Archive.open(database, (stores, act) => store.#write(stores, act));
+      store.archive = await BrowserArchive.open(database, (stores, act) => store.#write(stores, act));
       return store;
     } catch (error) {
       database.close();
