@@ -22,6 +22,8 @@ import { reportUnhandled } from './results/report.js';
 import { followResults } from './results/state.js';
 import { raiseList } from './session.js';
 
+export { followChatList } from './chat_list.js';
+
 // Removes the page's copies of a deleted, hidden or expired message. The SDK erases its database, and media/ its cache.
 function eraseCopies(conversation: Conversation, number: number): void {
   const isSame = (message: Message): boolean => message.conversation === conversation && message.number === number;

@@ -1,11 +1,11 @@
 // Decides which conversations the chat list shows, and in which order.
-import type { Conversation } from '@chasqui/client';
+import type { Account, Conversation } from '@chasqui/client';
 
 import { listedReaction } from './alerts/arrival.js';
 import { drafts } from './composer/draft.js';
 import { allEntries } from './composer/outbox.js';
 import { hasLeft } from './people.js';
-import { account } from './session.js';
+import { chatList, listVersion } from './session.js';
 
 // A draft or an unsent message keeps a deleted chat in the list.
 export function isRemoved({ id, settings }: Conversation): boolean {
@@ -21,23 +21,36 @@ function isKnownGroup({ isGroup, name }: Conversation): boolean {
   return isGroup && name !== '';
 }
 
-// Pinned chats first, then the newest. Message requests and invitations have their own list, and blocked people are in
-// the settings. 'known' includes archived chats, and deleted ones to which the user can still write.
+function activityMs(conversation: Conversation): number | undefined {
+  return (
+    listedReaction.peek()?.(conversation)?.timeMs ??
+    conversation.lastActivity?.getTime() ??
+    allEntries().findLast((entry) => entry.conversation === conversation.id)?.timeMs ??
+    drafts.get(conversation.id)?.updatedMs
+  );
+}
+
+// Blocked people are listed in the settings.
+function isListed(one: Conversation): boolean {
+  if (one.isBlocked || (isRemoved(one) && (one.isRequest || hasLeft(one)))) return false;
+  return one.isRequest || one.isInvitation || isKnownGroup(one) || activityMs(one) !== undefined;
+}
+
+// Returns a function that stops following.
+export function followChatList(account: Account): () => void {
+  const list = account.chatList({ filter: isListed, timeOf: activityMs });
+  chatList.value = list;
+  list.on('change', () => listVersion.value++);
+  const stops = [account.on('erased', () => list.update()), listedReaction.subscribe(() => list.update())];
+  return () => {
+    for (const stop of stops) stop();
+    list.close();
+  };
+}
+
+// Message requests and invitations have their own list. 'known' includes archived chats, and deleted ones to which the
+// user can still write.
 export function conversations(of: 'known' | 'requests'): Conversation[] {
-  const unsentMs = new Map(allEntries().map(({ conversation, timeMs }) => [conversation, timeMs]));
-  return account()
-    .conversations.filter((one) => (of === 'requests') === (one.isRequest || one.isInvitation) && !one.isBlocked)
-    .filter((one) => !(isRemoved(one) && (one.isRequest || hasLeft(one))))
-    .map((one) => ({
-      one,
-      isPinned: one.settings.isPinned,
-      timeMs:
-        listedReaction.value?.(one)?.timeMs ??
-        one.lastActivity?.getTime() ??
-        unsentMs.get(one.id) ??
-        drafts.get(one.id)?.updatedMs,
-    }))
-    .filter(({ one, timeMs }) => timeMs !== undefined || one.isRequest || one.isInvitation || isKnownGroup(one))
-    .sort((a, b) => Number(b.isPinned) - Number(a.isPinned) || (b.timeMs ?? 0) - (a.timeMs ?? 0))
-    .map(({ one }) => one);
+  const all = chatList.value?.snapshot.conversations ?? [];
+  return all.filter((one) => (of === 'requests') === (one.isRequest || one.isInvitation));
 }

@@ -9,7 +9,9 @@ export function isErased({ content, conversation, number, isLost }: Message): bo
 // Resolves to undefined if the message is hidden or is not available to this user.
 export async function findMessage(conversation: Conversation, number: number): Promise<Message | undefined> {
   if (conversation.isHidden(number)) return undefined;
-  const found = conversation.messages.get(number) ?? (await conversation.history({ before: number + 1, limit: 1 }))[0];
+  const found =
+    conversation.messages.get(number) ??
+    (await conversation.history({ before: number + 1, limit: 1, reactions: false }))[0];
   return found?.number === number ? found : undefined;
 }
 

@@ -55,7 +55,7 @@ export async function loadFile(shown: Message, index: number): Promise<Blob | st
 async function fileOf(message: Message, index: number): Promise<SharedFile> {
   if (message.number === undefined) throw new Error(mediaTexts().notUploaded);
   const find = (): SharedFile | undefined => attachmentsIn(message)[index]?.file;
-  if (!find()?.id) await message.conversation.history({ before: message.number + 1, limit: 1 });
+  if (!find()?.id) await message.conversation.history({ before: message.number + 1, limit: 1, reactions: false });
   const file = find();
   if (!file?.id) throw new Error(mediaTexts().unavailable);
   return file;

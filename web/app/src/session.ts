@@ -1,7 +1,7 @@
 // The state of the session, which the views and the background work watch: the account and its connection.
 //
 // This module imports no other module of the app, so all can use it. session_lifecycle.ts makes the transitions.
-import type { Account, AccountEvents, Conversation, Message } from '@chasqui/client';
+import type { Account, AccountEvents, ChatList, Conversation, Message } from '@chasqui/client';
 import { signal } from '@preact/signals';
 
 export type LockCause = Exclude<AccountEvents['ended']['cause'], 'revoked' | 'totp-setup'>;
@@ -19,16 +19,12 @@ export const listVersion = signal(0);
 // True if the browser has declined to exempt this site's storage from eviction.
 export const isStorageEvictable = signal(false);
 
-let isRaising = false;
+// The SDK's list of the open account. Each of its changes raises `listVersion`.
+export const chatList = signal<ChatList | undefined>(undefined);
 
+// For a change that the SDK cannot know of, such as a draft.
 export function raiseList(): void {
-  if (isRaising) return;
-  isRaising = true;
-  // Not by the next frame: there is none while the page is hidden, and its title counts what is unread.
-  setTimeout(() => {
-    isRaising = false;
-    listVersion.value++;
-  }, 30);
+  chatList.peek()?.update();
 }
 
 export function account(): Account {

@@ -15,6 +15,7 @@ import { isRefusal, reasonOf, refusalText } from './reason.js';
 import { account, connection, isStorageEvictable, raiseList, session, type LockCause } from './session.js';
 
 const store = 'me';
+const storeOptions = { store, recentFirst: true };
 const loginKey = 'chasqui was here'; // its value changes with each login
 const userKey = 'chasqui user'; // the ID of the user who owns the drafts and caches
 const lockedKey = 'chasqui locked'; // has the cause while the server refuses this device
@@ -59,14 +60,13 @@ async function enter(opened: Account): Promise<void> {
   loginId = localStorage.getItem(loginKey);
   if ((localStorage.getItem(userKey) ?? opened.me.id) !== opened.me.id) await eraseLocalData();
   remember(userKey, opened.me.id);
-  const { startBackground } = await import('./background.js'); // The login page does not need to load it.
+  const { startBackground, followChatList } = await import('./background.js'); // The login page does not need to load it.
 
   const unlock = (): void => {
     localStorage.removeItem(lockedKey);
+    stops.push(followChatList(opened));
     session.value = { state: 'in', account: opened };
     stops.push(startBackground(opened, recovered));
-    for (const event of ['message', 'sent', 'receipt', 'update', 'erased', 'group', 'request', 'unread'] as const)
-      stops.push(opened.on(event, raiseList));
     inBackground(opened.profile(opened.me).then(raiseList));
     inBackground(navigator.storage?.persist?.().then((isGranted) => (isStorageEvictable.value = !isGranted)));
   };
@@ -190,7 +190,7 @@ async function open(reason = '', mustErase = (): boolean => false): Promise<void
       for (const key of [userKey, lockedKey, erasingKey]) localStorage.removeItem(key);
       remember(loginKey, crypto.randomUUID());
     });
-    const found = Account.open({ store }).catch((error: unknown) => {
+    const found = Account.open(storeOptions).catch((error: unknown) => {
       if (!isRefusal(error) || error.code !== 'NOT_FOUND') throw error;
       return undefined;
     });
@@ -218,9 +218,12 @@ async function enterNewLogin(opened: Account): Promise<void> {
 async function logInByLink(link: string): Promise<void> {
   deviceLink = undefined;
   const { Account } = await loadClient();
-  await Account.loginByLink({ link, store, deviceName: deviceName() }).then(enterNewLogin, (error: unknown) => {
-    session.value = { state: 'out', reason: reasonOf(error) };
-  });
+  await Account.loginByLink({ link, ...storeOptions, deviceName: deviceName() }).then(
+    enterNewLogin,
+    (error: unknown) => {
+      session.value = { state: 'out', reason: reasonOf(error) };
+    },
+  );
 }
 
 function isExpired(): boolean {
@@ -236,7 +239,7 @@ export function logIn(start: (client: typeof Account, device: DeviceOptions) => 
     const { Account } = await loadClient();
     stopListening();
     await close();
-    await enterNewLogin(await start(Account, { store, deviceName: deviceName(), reauthenticate }));
+    await enterNewLogin(await start(Account, { ...storeOptions, deviceName: deviceName(), reauthenticate }));
   });
 }
 

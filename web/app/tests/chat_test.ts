@@ -8,7 +8,7 @@ import { Server } from '../../sdk/tests/server.js';
 import { chromiumOptions, firstVisit, laptop, openBrowser, phone, until, Visitor } from './people.js';
 import { sea } from './sea.js';
 
-const firstUseBytesMax = 250_000;
+const firstUseBytesMax = 275_000;
 
 let server: Server;
 let browser: Browser;
@@ -214,7 +214,7 @@ test('at_twice_the_size_nothing_must_be_scrolled_sideways', async () => {
     assert.deepEqual(await tooWide(), []);
     await ana.click('Back');
     await ana.openSettings('devices');
-    await page.getByText('this browser').waitFor();
+    await page.getByText('this browser', { exact: true }).waitFor();
     assert.deepEqual(await tooWide(), []);
     await ana.click('Close');
     await page

@@ -208,10 +208,9 @@ test('usernames_with_spaces_are_offered_and_a_username_in_brackets_is_taken', as
   await page.reload();
 });
 
-test('a_searched_name_leads_to_its_mentions', async () => {
+test('a_searched_name_finds_its_mentions', async () => {
   await scene.choir.send('@carla sings first').until('accepted');
   await page.getByRole('searchbox').fill('Carla Quispe');
-  await page.getByRole('button', { name: /Search for mentions of .@carla/ }).click();
   await results().getByText('sings first').waitFor();
   await page.getByRole('searchbox').press('Escape');
 });

@@ -11,6 +11,9 @@ const en = {
   codeWasUsed: 'A device has logged in with this QR code.',
   showNewCode: 'Show a new code',
   deviceLink: 'Device link',
+  hasAllMessages: 'This browser has all your messages, so you can read and search them offline.',
+  hasMessagesSince: (time: string): string =>
+    `This browser has all messages since ${time}. Reading and searching older ones needs a connection.`,
   lastActive: (day: string): string => `Last active: ${day}`,
   otherNetwork: 'On another network:',
   added: (time: string): string => `Added on ${time}`,
@@ -51,6 +54,9 @@ const es: typeof en = {
   codeWasUsed: 'Un dispositivo ha iniciado sesión con este código QR.',
   showNewCode: 'Mostrar un código nuevo',
   deviceLink: 'Enlace de dispositivo',
+  hasAllMessages: 'Este navegador tiene todos tus mensajes, así que puedes leerlos y buscarlos sin conexión.',
+  hasMessagesSince: (time) =>
+    `Este navegador tiene todos los mensajes desde el ${time}. Para leer y buscar los anteriores hace falta conexión.`,
   lastActive: (day) => `Última actividad: ${day}`,
   otherNetwork: 'En otra red:',
   added: (time) => `Añadido el ${time}`,
@@ -91,6 +97,9 @@ const ar: typeof en = {
   codeWasUsed: 'سجّل جهاز الدخول برمز QR هذا.',
   showNewCode: 'عرض رمز جديد',
   deviceLink: 'رابط جهاز',
+  hasAllMessages: 'كل رسائلك موجودة في هذا المتصفح، فيمكنك قراءتها والبحث فيها دون اتصال.',
+  hasMessagesSince: (time) =>
+    `في هذا المتصفح كل الرسائل منذ ${time}. تحتاج قراءة الرسائل الأقدم والبحث فيها إلى اتصال.`,
   lastActive: (day) => `آخر نشاط: ${day}`,
   otherNetwork: 'على شبكة أخرى:',
   added: (time) => `أُضيف في ${time}`,

@@ -485,6 +485,12 @@ export interface components {
       role: 'member' | 'admin' | 'owner';
       user: components['schemas']['User'];
     };
+    MessageSearchPage: {
+      is_complete: boolean;
+      items: components['schemas']['Event'][];
+      next_cursor?: string;
+      unavailable: string[];
+    };
     NodeActivity: {
       messages_per_second: number;
       sample: number;
@@ -881,6 +887,7 @@ export type ManagedGroup = components['schemas']['ManagedGroup'];
 export type ManagedGroupPage = components['schemas']['ManagedGroupPage'];
 export type MapRescue = components['schemas']['MapRescue'];
 export type Member = components['schemas']['Member'];
+export type MessageSearchPage = components['schemas']['MessageSearchPage'];
 export type NodeActivity = components['schemas']['NodeActivity'];
 export type NodeBackup = components['schemas']['NodeBackup'];
 export type NodeChange = components['schemas']['NodeChange'];

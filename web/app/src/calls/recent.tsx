@@ -19,13 +19,13 @@ import { listTexts } from './list_texts.js';
 
 export function RecentCalls(): JSX.Element {
   const t = listTexts();
-  const { messages, isComplete, more } = useSearch('', undefined, 'calls');
+  const { messages, isFinished, more } = useSearch('', { has: 'calls' });
   const calls = messages.filter(
     (one) => !isMergedCall(one) && !one.conversation.isRequest && !one.conversation.isBlocked,
   );
   return (
     <Dialog title={t.recent} kind="recent-calls">
-      {isComplete && calls.length === 0 ? (
+      {isFinished && calls.length === 0 ? (
         <Empty icon="phone" title={t.none}>
           <p>{t.howToCall}</p>
         </Empty>

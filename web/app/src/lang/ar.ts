@@ -219,6 +219,8 @@ export const ar: Texts = {
   mayRevealLocation: (names) => `قد يحتوي \u2068${names}\u2069 على بيانات موقع لا يمكن إزالتها.`,
   messageUnavailable: 'هذه الرسالة غير متاحة.',
   disappearingMessage: 'رسالة مؤقتة جديدة',
+  olderNeedConnection: 'ستظهر الرسائل الأقدم عند توفر الاتصال.',
+  newerNeedConnection: 'ستظهر الرسائل التالية عند توفر الاتصال.',
   toFirstUnread: 'الانتقال إلى أول رسالة غير مقروءة',
   notMember: 'لم تعد عضوًا في هذه المجموعة.',
   mutedUntil: (time) => `كتمك أحد المشرفين حتى \u2068${time}\u2069.`,

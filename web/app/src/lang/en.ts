@@ -211,6 +211,8 @@ export const en = {
   mayRevealLocation: (names: string): string => `${names} may contain location data that can’t be removed.`,
   messageUnavailable: 'This message is not available.',
   disappearingMessage: 'New disappearing message',
+  olderNeedConnection: 'Older messages will appear when you are online.',
+  newerNeedConnection: 'The next messages will appear when you are online.',
   toFirstUnread: 'Jump to first unread',
   notMember: 'You are no longer a member of this group.',
   mutedUntil: (time: string): string => `An admin has muted you until ${time}.`,

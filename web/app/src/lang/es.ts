@@ -220,6 +220,8 @@ export const es: Texts = {
   mayRevealLocation: (names) => `Puede haber datos de ubicación que no se pueden quitar en ${names}.`,
   messageUnavailable: 'Este mensaje no está disponible.',
   disappearingMessage: 'Nuevo mensaje temporal',
+  olderNeedConnection: 'Los mensajes anteriores aparecerán cuando tengas conexión.',
+  newerNeedConnection: 'Los mensajes siguientes aparecerán cuando tengas conexión.',
   toFirstUnread: 'Ir al primero sin leer',
   notMember: 'Ya no eres miembro de este grupo.',
   mutedUntil: (time) => `Un administrador te ha silenciado hasta el ${time}.`,

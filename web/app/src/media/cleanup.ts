@@ -91,7 +91,8 @@ class Cleaner {
     const conversation = this.#account.conversations.find((one) => one.id === id);
     if (!conversation || conversation.isHidden(number)) return undefined;
     const message =
-      conversation.messages.get(number) ?? (await conversation.history({ before: number + 1, limit: 1 }))[0];
+      conversation.messages.get(number) ??
+      (await conversation.history({ before: number + 1, limit: 1, reactions: false }))[0];
     return message?.number === number ? message : undefined;
   }
 

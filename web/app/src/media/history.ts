@@ -14,7 +14,11 @@ export async function* walkHistory(
 ): AsyncGenerator<Message> {
   if (direction > 0 && start === undefined) return;
   for (let pages = 0, at = start; pages < pagesMax; pages++) {
-    const page = await conversation.history(direction > 0 ? { after: at, limit } : { before: at, limit });
+    const page = await conversation.history({
+      ...(direction > 0 ? { after: at } : { before: at }),
+      limit,
+      reactions: false,
+    });
     if (direction < 0) page.reverse();
     yield* page;
     if (page.length < limit) return;

@@ -3,14 +3,16 @@ import type { Conversation, Person } from '@chasqui/client';
 import type { JSX, RefObject } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 
-import { isCalled, isPersonCalled } from '../called.js';
+import { isCalled } from '../called.js';
 import { conversations } from '../chat_list.js';
+import { PartialNotice } from '../find/partial_notice.js';
+import { hasFilter, optionsOf, type Filters } from '../find/search_filters.js';
 import { findTexts } from '../find/texts.js';
 import { texts } from '../i18n.js';
 import { parseAddress, sheet, show, showPerson } from '../place.js';
 import { readingTexts } from '../reading/texts.js';
 import { attempt } from '../results/report.js';
-import { searchWords, useSearch } from '../search.js';
+import { useSearch } from '../search.js';
 import { account } from '../session.js';
 import { DirectoryResults, usePeople } from '../views/directory.js';
 import { messageExcerpt } from '../views/highlight.js';
@@ -20,7 +22,6 @@ import { MessageRow } from './message_row.js';
 import { organizeTexts } from './texts.js';
 
 const pageChats = 20;
-const mentionOffersMax = 2;
 
 // True for a link or an "@username". A plain word that could be a username may just as well be a word of a message.
 export function isExplicitAddress(words: string): boolean {
@@ -63,42 +64,27 @@ export function AddressRow({ words, listed, done }: AddressProps): JSX.Element |
   );
 }
 
-// A message shows a mention as the person's name, but contains the username. This offers to search for that instead.
-function MentionOffers({ words, people }: { words: string; people: Person[] }): JSX.Element {
-  const typed = words.trim().toLowerCase();
-  const named = [...new Set(people)]
-    .filter(isPersonCalled(words))
-    .filter(({ handle }) => !`@${handle}`.includes(typed));
-  return (
-    <>
-      {named.slice(0, mentionOffersMax).map(({ id, handle }) => (
-        <button key={id} type="button" class="button plain more" onClick={() => (searchWords.value = `@${handle}`)}>
-          {findTexts().findMentions(`\u2066@${handle}\u2069`)}
-        </button>
-      ))}
-    </>
-  );
-}
-
 interface Props {
   words: string;
   from: Person | undefined; // If it is set, only this person's messages are listed.
+  filters: Filters;
   openFirst: RefObject<(() => void) | null>; // receives a function that opens the first listed chat or person
   done: () => void;
 }
 
-export function Found({ words, from, openFirst, done }: Props): JSX.Element {
+export function Found({ words, from, filters, openFirst, done }: Props): JSX.Element {
   const t = texts.value;
-  const { messages, isComplete, more } = useSearch(words, from);
-  const name = from ? '' : words;
-  const chats = from ? [] : conversations('known').filter(isCalled(words));
+  const { messages, isFinished, isPartial, more } = useSearch(words, { from, ...optionsOf(filters) });
+  const isFiltered = from !== undefined || hasFilter(filters);
+  const name = isFiltered ? '' : words;
+  const chats = isFiltered ? [] : conversations('known').filter(isCalled(words));
   const [chatsMax, setChatsMax] = useState(pageChats);
   const found = usePeople(name, isNotAmong(chats));
   useLayoutEffect(() => {
     openFirst.current = () => {
       const [chat, person] = [chats[0], found.people[0]];
       if (chat) show(chat);
-      else if (person && isComplete && messages.length === 0) attempt(showPerson(person));
+      else if (person && isFinished && messages.length === 0) attempt(showPerson(person));
     };
     return () => (openFirst.current = null);
   });
@@ -115,10 +101,6 @@ export function Found({ words, from, openFirst, done }: Props): JSX.Element {
       )}
       <AddressRow words={name} listed={[...chats.map(({ other }) => other), ...found.people]} done={done} />
       <DirectoryResults found={found} choose={(person) => attempt(showPerson(person).then(done))} />
-      <MentionOffers
-        words={name}
-        people={[account().me, ...chats.flatMap(({ other }) => other ?? []), ...found.people]}
-      />
       {messages.length > 0 && <h2>{t.messages}</h2>}
       {messages.map((message) => (
         <MessageRow key={`${message.conversation.id}/${String(message.number)}`} message={message}>
@@ -130,13 +112,14 @@ export function Found({ words, from, openFirst, done }: Props): JSX.Element {
           {more.replaces ? findTexts().olderMessages : findTexts().moreMessages}
         </button>
       )}
-      {isEmpty && isComplete && !found.isLoading && (
+      {isEmpty && isFinished && !found.isLoading && (
         <>
           <p class="nothing">{t.nothingFound}</p>
-          {!from && <p class="search-hint">{organizeTexts().howToFind}</p>}
+          {!isFiltered && <p class="search-hint">{organizeTexts().howToFind}</p>}
         </>
       )}
-      {isEmpty && !isComplete && !more && <p class="search-hint searching">{readingTexts().searching}</p>}
+      {isPartial && <PartialNotice />}
+      {isEmpty && !isFinished && !more && <p class="search-hint searching">{readingTexts().searching}</p>}
     </div>
   );
 }

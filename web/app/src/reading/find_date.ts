@@ -6,13 +6,13 @@ export async function firstMessageSince(
   conversation: Pick<Conversation, 'history'>,
   time: Date,
 ): Promise<Message | undefined> {
-  let [found] = await conversation.history({ limit: 1, changes: true });
+  let [found] = await conversation.history({ limit: 1, changes: true, reactions: false });
   if (!found || found.time < time) return undefined;
   // Messages below `low` are too early, and `found` is the first one from `high` on. Reactions, edits and hidden
   // messages leave gaps in the numbers.
   for (let low = 1, high = found.number ?? 0; low < high;) {
     const middle = Math.floor((low + high) / 2);
-    const [next] = await conversation.history({ after: middle - 1, limit: 1, changes: true });
+    const [next] = await conversation.history({ after: middle - 1, limit: 1, changes: true, reactions: false });
     if (next && next.time < time) {
       low = (next.number ?? middle) + 1;
     } else {

@@ -3,11 +3,10 @@ import type { Conversation, Message } from '@chasqui/client';
 import { Fragment, type JSX, type TargetedKeyboardEvent } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 
+import { PartialNotice } from '../find/partial_notice.js';
 import { texts } from '../i18n.js';
 import { useWasVisible } from '../media/hooks.js';
-import { resultTexts } from '../results/texts.js';
 import { Unknown } from '../results/unknown.js';
-import { connection } from '../session.js';
 import { monthName } from '../times.js';
 import { Dialog } from '../views/dialog.js';
 import { Icon } from '../views/icon.js';
@@ -78,10 +77,9 @@ function Panel({ conversation, tab, before, restart }: PanelProps): JSX.Element 
     months.get(month)?.push(message);
   }
   const cursor = results.cursor.value;
-  const { isOnline, isSynced } = connection.value;
   return (
     <div class="gallery-panel" role="tabpanel" aria-label={t.tabs[tab]} tabIndex={0}>
-      {isOnline && !isSynced && <small role="status">{resultTexts().stillSyncing}</small>}
+      {results.isPartial.value && <PartialNotice />}
       {before !== undefined && (
         <button type="button" class="button plain" onClick={() => restart()}>
           {t.showNewest}

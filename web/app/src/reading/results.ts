@@ -1,4 +1,4 @@
-// The stored messages of one chat that match a query. They load in pages, and follow new, edited and erased messages.
+// The messages of one chat that match a query. They load in pages, and follow new, edited and erased messages.
 import type { Conversation, Message, SearchOptions } from '@chasqui/client';
 import { batch, signal } from '@preact/signals';
 
@@ -8,7 +8,7 @@ import { inTurn } from '../search.js';
 const pageMessages = 50;
 const resultsMax = 1_000;
 
-export interface Query extends Pick<SearchOptions, 'has' | 'before' | 'from'> {
+export interface Query extends Pick<SearchOptions, 'has' | 'before' | 'from' | 'since' | 'until'> {
   words: string;
   max?: number; // of the results that are kept; `resultsMax` by default
   matches: (message: Message) => boolean; // must not accept a message that the other fields exclude
@@ -18,6 +18,7 @@ export class Results {
   readonly messages = signal<Message[]>([]); // newest first
   // Messages below this number have not been searched. It is 0 once all have been.
   readonly cursor = signal(Infinity);
+  readonly isPartial = signal(false); // A page could not cover all messages.
   readonly #conversation: Conversation;
   readonly #query: Query;
   #loading: Promise<void> | undefined;
@@ -64,12 +65,13 @@ export class Results {
   async #loadPage(): Promise<void> {
     if (this.#isStopped || !this.hasMore || this.isFull) return;
     const conversation = this.#conversation;
-    const { words, has, from } = this.#query;
+    const { words, has, from, since, until } = this.#query;
     const before = Math.min(this.cursor.peek(), Number.MAX_SAFE_INTEGER);
-    const options = { conversation, has, from, before, limit: pageMessages };
-    const page = await conversation.account.search(words, options);
+    const options = { conversation, has, from, since, until, before, limit: pageMessages };
+    const { messages: page, next, isComplete } = await conversation.account.searchPage(words, options);
     batch(() => {
-      this.cursor.value = page.length < pageMessages ? 0 : Math.min(...page.map(({ number = 0 }) => number));
+      if (!isComplete) this.isPartial.value = true;
+      this.cursor.value = next === undefined ? 0 : Math.min(before - 1, ...page.map(({ number = 0 }) => number));
       this.#add([...page, ...this.#changedDuringLoad.splice(0)].filter(this.#query.matches));
     });
   }

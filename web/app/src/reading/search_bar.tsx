@@ -4,6 +4,9 @@ import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 
 import { topModal } from '../covers.js';
+import { PartialNotice } from '../find/partial_notice.js';
+import { hasFilter, optionsOf, SearchFilters, type Filters } from '../find/search_filters.js';
+import { findTexts } from '../find/texts.js';
 import { SenderButton, SenderChip } from '../find/sender_filter.js';
 import { region, texts } from '../i18n.js';
 import { mediaTexts } from '../media/texts.js';
@@ -13,7 +16,7 @@ import type { Timeline } from '../timeline.js';
 import { Icon, IconButton } from '../views/icon.js';
 import { useMode } from './mode.js';
 import { Results } from './results.js';
-import { chatDialog, chatQuery, currentMatch, isSelectable } from './state.js';
+import { chatDialog, chatQuery, currentMatch } from './state.js';
 import { readingTexts } from './texts.js';
 
 // The results are not rendered, and load only as the user steps through them, so nobody reaches this bound.
@@ -47,18 +50,14 @@ export function useSearchShortcut(): void {
   }, []);
 }
 
-function useResults({ conversation }: Timeline, words: string, from: Person | undefined): Results {
+function useResults({ conversation }: Timeline, words: string, from: Person | undefined, filters: Filters): Results {
   const results = useMemo(() => {
-    const terms = words.split(/\s+/);
-    const matches = (message: Message): boolean => {
-      const text = folded(message.searchText);
-      if (from && (message.from !== from || !isSelectable(message))) return false;
-      return terms.every((term) => text.includes(term));
-    };
-    return new Results(conversation, { words, from, matches, max: resultsMax });
-  }, [conversation, words, from]);
+    const options = { from, ...optionsOf(filters) };
+    const matches = (message: Message): boolean => message.matches(words, options);
+    return new Results(conversation, { words, ...options, matches, max: resultsMax });
+  }, [conversation, words, from, JSON.stringify(filters)]);
   useLayoutEffect(() => {
-    if (words === '' && !from) return undefined;
+    if (words === '' && !from && !hasFilter(filters)) return undefined;
     const stop = results.follow();
     const timer = setTimeout(() => attempt(results.loadMore()), typingDelayMs);
     return () => {
@@ -76,7 +75,8 @@ export function SearchBar({ timeline }: { timeline: Timeline }): JSX.Element {
   const words = folded(chatQuery.value ?? '').trim();
   const [from, setFrom] = useState<Person>();
   useLayoutEffect(() => queueMicrotask(() => field()?.focus()), [from]); // after the dialog has returned the focus
-  const results = useResults(timeline, words, from);
+  const [filters, setFilters] = useState<Filters>(); // undefined while their controls are hidden
+  const results = useResults(timeline, words, from, filters ?? {});
   const found = results.messages.value;
   const current = currentMatch.value;
   const index = found.findIndex(({ number }) => number === current);
@@ -92,7 +92,7 @@ export function SearchBar({ timeline }: { timeline: Timeline }): JSX.Element {
   }, [found, index]);
 
   const status = (): string => {
-    if (words === '' && !from) return '';
+    if (words === '' && !from && !hasFilter(filters ?? {})) return '';
     if (index < 0) return results.hasMore ? t.searching : texts.value.nothingFound;
     const total = found.length.toLocaleString(region.value) + (results.hasMore ? '+' : '');
     return mediaTexts().positionOf((index + 1).toLocaleString(region.value), total);
@@ -136,7 +136,10 @@ export function SearchBar({ timeline }: { timeline: Timeline }): JSX.Element {
       {stepButton(-1, 'down', t.newerResult)}
       <SenderButton conversation={timeline.conversation} choose={setFrom} />
       <IconButton icon="calendar" label={t.goToDate} onClick={() => (chatDialog.value = 'date')} />
+      <IconButton icon="filter" label={findTexts().filters} onClick={() => setFilters(filters ? undefined : {})} />
       <SenderChip person={from} remove={() => setFrom(undefined)} />
+      {filters && <SearchFilters value={filters} change={setFilters} />}
+      {results.isPartial.value && <PartialNotice />}
     </div>
   );
 }

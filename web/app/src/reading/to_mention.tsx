@@ -22,7 +22,7 @@ async function findMention(
   isWanted: () => boolean,
 ): Promise<Message | undefined> {
   for (let at: number | undefined = after; at !== undefined && isWanted();) {
-    const page: Message[] = await conversation.history({ after: at, limit: pageMessages });
+    const page: Message[] = await conversation.history({ after: at, limit: pageMessages, reactions: false });
     const found = page.find((message) => message.mentionsMe && !isErased(message));
     if (found) return found;
     at = page[pageMessages - 1]?.number;

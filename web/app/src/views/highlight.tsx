@@ -19,13 +19,19 @@ export function highlight(text: string, words: string): (string | JSX.Element)[]
   return [...pieces, text.slice(done)];
 }
 
-// Shows the message's text. If only a file name or a poll option contains the words, it shows that instead.
+// Shows the message's text. If only a username, a file name, a poll option or a link's card contains the words, it
+// shows that instead.
 export function messageExcerpt(message: Message, words: string): (string | JSX.Element)[] {
-  const { content, files } = message;
-  const text = plainText(message, texts.value, { keepsUsernames: true }); // The search matches usernames.
-  const parts = [text, ...files.map(({ name }) => name), ...(content.kind === 'poll' ? content.options : [])];
+  const { content, files, linkPreview } = message;
+  const text = plainText(message, texts.value);
   // "Photo" or "2 files" only describes a message without a caption.
-  const searched = content.kind === 'files' && !content.text ? parts.slice(1) : parts;
+  const hasText = content.kind !== 'files' || content.text !== '';
+  const searched = [
+    ...(hasText ? [text, plainText(message, texts.value, { keepsUsernames: true })] : []),
+    ...files.map(({ name }) => name),
+    ...(content.kind === 'poll' ? content.options : []),
+    ...(linkPreview ? [linkPreview.title, linkPreview.description ?? ''] : []),
+  ];
   const shown = searched.find((part) => matchRanges(part, words).length > 0) ?? text;
   return highlight(excerpt(shown, matchRanges(shown, words)[0]), words);
 }

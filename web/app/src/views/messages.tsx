@@ -191,6 +191,7 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
   return (
     <div class="messages-frame">
       <div class="messages" ref={frame} onScroll={onScroll} aria-busy={timeline.isLoading.value}>
+        {timeline.offlineAt.value === 'older' && <p class="history-notice">{t.olderNeedConnection}</p>}
         <ol ref={list} aria-label={t.messages} {...handlers}>
           {messages.map((message, i) => {
             const before = messages[i - 1];
@@ -218,7 +219,8 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
             continues={(last, from) => belongTogether(last, { from, time: new Date() })}
           />
         </ol>
-        {!timeline.isLoading.value && messages.length === 0 && (
+        {timeline.offlineAt.value === 'newer' && <p class="history-notice">{t.newerNeedConnection}</p>}
+        {!timeline.isLoading.value && messages.length === 0 && !timeline.offlineAt.value && (
           <EmptyChat conversation={conversation} canSend={canSend} />
         )}
       </div>

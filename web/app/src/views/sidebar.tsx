@@ -4,6 +4,8 @@ import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { PausedIndicator } from '../alerts/paused.js';
+import { hasFilter, SearchFilters, type Filters } from '../find/search_filters.js';
+import { findTexts } from '../find/texts.js';
 import { SenderButton, SenderChip } from '../find/sender_filter.js';
 import { texts } from '../i18n.js';
 import { useLayer } from '../layers.js';
@@ -21,17 +23,20 @@ export function Sidebar(): JSX.Element {
   const t = texts.value;
   const words = searchWords.value;
   const [from, setFrom] = useState<Person>();
+  const [filters, setFilters] = useState<Filters>(); // undefined while their controls are hidden
+  const isFiltered = from !== undefined || hasFilter(filters ?? {});
   const field = useRef<HTMLInputElement>(null);
   const openFirst = useRef<() => void>(null);
   const reset = (): void => {
     searchWords.value = '';
     setFrom(undefined);
+    setFilters(undefined);
   };
   useLayoutEffect(() => reset, []);
-  useLayer(words !== '' || from !== undefined, reset);
+  useLayer(words !== '' || isFiltered, reset);
   // Only a link or an "@username" ends the search. A phone's Search key hides the keyboard, which covers the results.
   const onEnter = (): void => {
-    if (!from && isExplicitAddress(words)) openAddress(words, () => searchWords.peek() === words && reset());
+    if (!isFiltered && isExplicitAddress(words)) openAddress(words, () => searchWords.peek() === words && reset());
     else if (matchMedia('(pointer: coarse)').matches) field.current?.blur();
     else openFirst.current?.();
   };
@@ -80,10 +85,16 @@ export function Sidebar(): JSX.Element {
           }}
         />
         <SenderButton choose={filterBy} />
+        <IconButton icon="filter" label={findTexts().filters} onClick={() => setFilters(filters ? undefined : {})} />
       </div>
+      {filters && <SearchFilters value={filters} change={setFilters} />}
       <SenderChip person={from} remove={() => filterBy(undefined)} />
-      {words.trim() || from ? <Found words={words} from={from} openFirst={openFirst} done={reset} /> : <Folders />}
-      {words === '' && !from && <NotificationOffer otherwise={<StorageHint />} />}
+      {words.trim() || isFiltered ? (
+        <Found words={words} from={from} filters={filters ?? {}} openFirst={openFirst} done={reset} />
+      ) : (
+        <Folders />
+      )}
+      {words === '' && !isFiltered && <NotificationOffer otherwise={<StorageHint />} />}
     </nav>
   );
 }

@@ -1,0 +1,78 @@
+// A new browser that has only the end of a long chat.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { fromBinary } from '@bufbuild/protobuf';
+import type { BrowserContext } from 'playwright-core';
+
+import { until } from '../../../tests/harness/node/until.mjs';
+import { ClientMessageSchema } from '../../sdk/src/gen/proto/client_pb.js';
+import { laptop, Visitor } from './people.js';
+import { browser, scene } from './scene_fixture.js';
+
+let line: 'until backfill' | 'down' | 'up' = 'until backfill';
+
+// Cuts the connection when the page first asks for older messages.
+async function prepare(context: BrowserContext): Promise<void> {
+  await context.routeWebSocket(/./, (socket) => {
+    if (line === 'down') return void socket.close();
+    const server = socket.connectToServer();
+    socket.onMessage((bytes) => {
+      const { frames } = fromBinary(ClientMessageSchema, Buffer.from(bytes));
+      const isBackfill = frames.some(({ body }) => body.case === 'history' && body.value.newest && body.value.afterSeq);
+      if (line !== 'until backfill' || !isBackfill) return server.send(bytes);
+      line = 'down';
+      void socket.close();
+    });
+  });
+}
+
+test('offline_it_says_what_it_lacks_and_leaves_that_unread', async () => {
+  const sent = Array.from({ length: 300 }, (_, i) => scene.choir.send(`line ${String(i)}`));
+  await sent.at(-1)?.until('delivered');
+  const { link } = await scene.anaElsewhere.linkDevice();
+  const visitor = await Visitor.arrive(browser, link, { ...laptop, prepare });
+  const { page } = visitor;
+  await until('the connection is cut', () => line === 'down');
+  await page.locator('nav .row', { hasText: 'line 299' }).click();
+  await visitor.sees('line 299');
+  await page.locator('.messages').evaluate(async (box) => {
+    while (!box.querySelector('.history-notice')) {
+      box.scrollTop = 0;
+      await new Promise((resolve) => setTimeout(resolve, 50));
+    }
+    box.scrollTop = 0;
+  });
+  await page.getByText('Older messages will appear when you are online.').waitFor();
+  await visitor.isAccessible('a chat that ends at a gap');
+  await visitor.picture('offline_gap');
+  await visitor.openSettings('devices');
+  await page.getByText(/This browser has all messages since/).waitFor();
+  await visitor.picture('stored_history');
+
+  line = 'up';
+  await page.getByText('This browser has all your messages').waitFor();
+  const choir = await scene.anaElsewhere.conversation(scene.choir.id);
+  assert.equal(choir.unread, 300);
+  await visitor.click('Close');
+  await visitor.click('Jump to first unread');
+  await visitor.sees('line 0');
+  await until('the chat is marked as read', () => choir.unread < 300);
+  assert.deepEqual(visitor.faults, []);
+  await page.context().close();
+});
+
+test('both_filter_buttons_work_and_leave_room_for_the_words_on_a_phone', async () => {
+  const { page, ana } = scene;
+  const sidebar = page.locator('.sidebar');
+  await sidebar.getByRole('button', { name: 'Filter by person' }).click({ trial: true });
+  await sidebar.getByRole('button', { name: 'Filter by type and date' }).click();
+  await ana.picture('sidebar_filters');
+  await scene.open('Choir');
+  await page.setViewportSize({ width: 375, height: 700 });
+  await ana.click('Search in chat');
+  await page.locator('.chat-search input').fill('line 12');
+  await page.locator('[data-current-match]').waitFor();
+  await ana.picture('phone_search');
+  assert(((await page.locator('.chat-search input').boundingBox())?.width ?? 0) > 100);
+});
