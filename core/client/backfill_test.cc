@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/bounds.h"
 #include "core/base/digest.h"
 
 namespace chasqui::client::backfill_test {
@@ -86,6 +87,11 @@ class Backfilling : public ::testing::Test {
   Acks acks{milliseconds(20), milliseconds(200)};
   Backfill backfill{gaps, inbox, acks, random, config};
 };
+
+TEST_F(Backfilling, a_quiet_conversation_is_fetched_with_a_cheap_page) {
+  inbox.note_head(chat, Seq(3));
+  EXPECT_EQ(inbox.next_fetch(now).value().limit, bounds::small_page_events_max);
+}
 
 TEST_F(Backfilling, no_receipt_passes_a_message_that_no_device_has) {
   skip(chat, 100);

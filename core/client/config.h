@@ -29,7 +29,7 @@ struct Config {
   bool asks_names = false;                 // NamesAsked for what names people; else nobody is meant
   bool fetch_events = true;                // false: only heads are followed (a load generator that just sends)
   bool takes_calls = false;                // Client::call() works, and invitations ring
-  // If it is not 0, a conversation that is further behind gets its newest events first: at most so many, and an eighth
+  // If it is not 0, a conversation that is further behind gets its newest events first: at most so many, and a 16th
   // as many on a device with hundreds of conversations. The owner must then handle Outputs::skips and ::backfills.
   std::uint32_t recent_events = 0;
 };

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/client/inbox.h"
 
@@ -46,6 +47,9 @@ std::optional<Fetch> Inbox::next_fetch(MonoTime now) {
     if (!lane.above_gap.empty() && lane.above_gap.begin()->first > lane.journaled.next()) {
       limit = std::min(limit, lane.above_gap.begin()->first.value() - lane.journaled.value() - 1);
     }
+    // Hundreds of quiet conversations would otherwise use up the rate of pages, which the open one needs.
+    if (recent_events_ != 0 && lane.head.value() <= lane.journaled.value() + bounds::small_page_events_max)
+      limit = std::min(limit, bounds::small_page_events_max);
     lane.fetching = true;
     lane.head_since_fetch = Seq();
     ++fetching_;

@@ -23,8 +23,8 @@ void Inbox::prefer(const ConversationId& conversation) {
 
 // A device with many conversations takes less of each, so that its first sync has about the same size.
 std::uint64_t Inbox::recent_share() const {
-  constexpr std::uint64_t full_shares = 32;
-  return std::clamp(full_shares * recent_events_ / lanes_.size(), (recent_events_ + 7) / 8, recent_events_);
+  constexpr std::uint64_t full_shares = 16;
+  return std::clamp(full_shares * recent_events_ / lanes_.size(), (recent_events_ + 15) / 16, recent_events_);
 }
 
 std::optional<Fetch> Inbox::skipping_fetch(const ConversationId& conversation, Lane& lane) {

@@ -106,7 +106,8 @@ export class HistoryReader {
     const upTo = Math.min(certainAbove, head);
     if (readUpTo < upTo && !omitsReactions)
       events.push(...about(await this.#scanRemarks(conversation, first, last, upTo), first, last));
-    events.push(...((await this.#archive?.remarks(conversation, first, last)) ?? []));
+    // During a sync, a read of the archive waits for its writes.
+    if (!omitsReactions) events.push(...((await this.#archive?.remarks(conversation, first, last)) ?? []));
     for (const { editedBy } of messages) {
       if (editedBy === 0n || events.some(({ seq }) => seq === editedBy)) continue;
       const edit = { conversation, afterSeq: Number(editedBy) - 1, limit: 1, newest: false };

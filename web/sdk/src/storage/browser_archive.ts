@@ -60,6 +60,7 @@ export class BrowserArchive implements Archive {
   serverTimeMs = (): number => Date.now();
   untrustedForMs = (): number => 0;
   #isStopped = false;
+  #transaction: Promise<unknown> | undefined; // the latest one of #writeAll()
   #erasures: Erasure[] = []; // of the current transaction
   readonly #rewound = new Map<string, number>(); // by the current transaction, which adds no events above these
   readonly #database: Database;
@@ -326,12 +327,13 @@ export class BrowserArchive implements Archive {
       this.#acts = [];
       this.#changed.clear();
       try {
-        await this.#write(stores, (transaction) => {
+        this.#transaction = this.#write(stores, (transaction) => {
           this.#erasures = [];
           this.#rewound.clear();
           for (const act of acts) act(transaction);
           for (const one of changed) transaction.objectStore('conversations').put(one);
         });
+        await this.#transaction;
         if (this.#erasures.length > 0) this.onErased(this.#erasures);
       } catch (error) {
         this.stop();
@@ -344,6 +346,12 @@ export class BrowserArchive implements Archive {
   async settled(): Promise<void> {
     while (this.#writing) await this.#writing;
   }
+  // Unlike settled(), this ignores what is added after the call, so a read does not wait for the end of a sync.
+  async #readable(): Promise<void> {
+    const earlier = this.#acts;
+    while (this.#writing && this.#acts === earlier && earlier.length > 0) await Promise.allSettled([this.#transaction]);
+    await Promise.allSettled([this.#transaction]);
+  }
 
   // ---------------------------------------------------------------------------------------------------------- reading
 
@@ -355,7 +363,7 @@ export class BrowserArchive implements Archive {
     return search(this, query, context);
   }
   async remarks(conversation: string, first: number, last: number): Promise<Event[]> {
-    await this.settled();
+    await this.#readable();
     const about = IDBKeyRange.bound([conversation, first], [conversation, last, Infinity]);
     const rows = await this.#database.run(['remarks'], 'readonly', (transaction) =>
       result(transaction.objectStore('remarks').getAll(about) as IDBRequest<Remark[]>),
@@ -364,7 +372,7 @@ export class BrowserArchive implements Archive {
   }
   // The last messages below `before`, or the first ones above `after`.
   async page(range: Stretch): Promise<KeptEvents> {
-    await this.settled();
+    await this.#readable();
     return this.#database.run(['messages', 'remarks'], 'readonly', (transaction) => this.#page(transaction, range));
   }
   async #page(transaction: IDBTransaction, { conversation, before, after, limit }: Stretch): Promise<KeptEvents> {
