@@ -1,4 +1,4 @@
-// bench_fill: writes short messages into running servers as fast as they take them. bench/aged.py uses it.
+// bench_fill: writes short messages into running servers as fast as they take them. aged.py and search.py use it.
 //
 // Each user has direct conversations with the next few users. Both members write, and receive and acknowledge
 // everything, so the log has the receipts and index updates of real traffic.
@@ -30,6 +30,7 @@ struct Settings {
   std::string users_file;
   std::uint64_t messages = 0;
   std::uint64_t conversations = 0;
+  bool is_with_first_user = false;
 };
 
 class Filler {
@@ -84,8 +85,9 @@ class Filler {
     constexpr std::uint64_t turn_messages = 5;
     const std::uint64_t turn = sent_++ / turn_messages;
     const std::uint64_t conversation = turn / 2 % settings_.conversations;
-    const std::size_t first = conversation % clients_.size();
-    const std::size_t second = (first + 1 + conversation / clients_.size()) % clients_.size();
+    const std::size_t first = settings_.is_with_first_user ? 0 : conversation % clients_.size();
+    const std::size_t distance = settings_.is_with_first_user ? conversation : conversation / clients_.size();
+    const std::size_t second = (first + 1 + distance) % clients_.size();
     const auto id = ConversationId::direct(clients_[first]->me().user, clients_[second]->me().user);
     if (clients_[turn % 2 == 0 ? first : second]->send(id, realistic::message_text(random_))) return absl::OkStatus();
     return absl::InternalError("the client refused a message");
@@ -115,6 +117,7 @@ int bench_fill(int argc, char** argv) {
   app.add_option("--conversations", settings.conversations, "Over how many to spread them")
       ->required()
       ->check(CLI::PositiveNumber);
+  app.add_flag("--with-first-user", settings.is_with_first_user, "Makes the first user a member of each conversation");
   CLI11_PARSE(app, argc, argv);
   const absl::Status status = chasqui::bench::fill::Filler(settings).run();
   if (!status.ok()) std::fprintf(stderr, "bench_fill: %s\n", status.ToString().c_str());

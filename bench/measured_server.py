@@ -22,9 +22,9 @@ def cpu_s(pid: int) -> float:
 class Server(pyharness.server.Server):
     """A server without rate limits, whose data directory is FOLDER/data. The constructor launches it."""
 
-    def __init__(self, folder: pathlib.Path, config: str = "") -> None:
+    def __init__(self, folder: pathlib.Path, config: str = "", programs: pathlib.Path = BIN) -> None:
         folder.mkdir(exist_ok=True)
-        super().__init__(BIN, folder / "data", f"{SETTINGS}{config}\n")
+        super().__init__(programs, folder / "data", f"{SETTINGS}{config}\n")
         self.folder = folder
         self.launch()
 

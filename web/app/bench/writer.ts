@@ -1,6 +1,7 @@
 // A device that writes as fast as the server takes it: the client core and its transport, with a store that forgets.
 // So that a history of 100,000 messages is there within a minute, by the way every message goes.
 import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 
@@ -43,12 +44,19 @@ export class Writer {
   readonly #transport: Transport;
   #underWay = 0;
   #refused = '';
+  #isSynced = false;
   #wake: () => void = () => undefined;
 
   private constructor(core: Core, store: Store, login: Login) {
     this.user = BigInt(login.user);
     this.#transport = new Transport(core, platform, store, login, {
       hear: ({ body, status }) => {
+        if (body.case === 'received')
+          this.#transport.tell({
+            case: 'markShown',
+            value: { conversation: body.value.conversation, seq: body.value.event?.seq ?? 0n },
+          });
+        if (body.case === 'synced' || body.case === 'disconnected') this.#isSynced = body.case === 'synced';
         if (body.case !== 'sendAccepted' && body.case !== 'sendRefused') return;
         if (body.case === 'sendRefused') this.#refused = status?.message ?? 'refused';
         this.#underWay--;
@@ -61,9 +69,12 @@ export class Writer {
     });
     this.#transport.start();
   }
-  static async register(server: string, handle: string): Promise<Writer> {
+  static logIn(server: string, handle: string): Promise<Writer> {
+    return Writer.register(server, handle, 'login');
+  }
+  static async register(server: string, handle: string, kind: 'accounts' | 'login' = 'accounts'): Promise<Writer> {
     const store = new Forgetful();
-    await logIn('accounts', { server, handle, password, store: '' }, store);
+    await logIn(kind, { server, handle, password, store: '' }, store);
     const core = await Core.load(await platform.module());
     return new Writer(core, store, (await store.login()) as Login);
   }
@@ -92,6 +103,15 @@ export class Writer {
   // Resolves once the server has taken all of it.
   settled(): Promise<void> {
     return this.#until(0);
+  }
+  async connected(): Promise<void> {
+    while (!this.#isSynced) await sleep(50);
+  }
+  async readAll(): Promise<void> {
+    await this.connected();
+    for (const { conversation, taken } of this.#transport.call({ case: 'state', value: {} }).conversations)
+      this.#transport.call({ case: 'markRead', value: { conversation, seq: taken } });
+    await sleep(3_000); // The receipts leave in batches.
   }
   stop(): Promise<void> {
     return this.#transport.stop();
