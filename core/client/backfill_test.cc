@@ -9,6 +9,7 @@
 
 #include "core/base/bounds.h"
 #include "core/base/digest.h"
+#include "core/client/receipts.h"
 
 namespace chasqui::client::backfill_test {
 namespace {
@@ -91,6 +92,15 @@ class Backfilling : public ::testing::Test {
 TEST_F(Backfilling, a_quiet_conversation_is_fetched_with_a_cheap_page) {
   inbox.note_head(chat, Seq(3));
   EXPECT_EQ(inbox.next_fetch(now).value().limit, bounds::small_page_events_max);
+}
+
+TEST(Receipts, those_of_skipped_messages_are_requested_after_each_connection) {
+  Receipts receipts(UserId(1));
+  receipts.on_gap(chat);
+  EXPECT_THAT(receipts.next_to_ask(), ElementsAre(chat));
+  EXPECT_THAT(receipts.next_to_ask(), IsEmpty());
+  receipts.ask_all();
+  EXPECT_THAT(receipts.next_to_ask(), ElementsAre(chat));
 }
 
 TEST_F(Backfilling, no_receipt_passes_a_message_that_no_device_has) {

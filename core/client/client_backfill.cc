@@ -28,6 +28,7 @@ void ClientImpl::mark_missing(Now now, const ConversationId& conversation, Seq f
   if (first && first <= last) {
     gaps_.add(conversation, {first, last});
     backfill_.on_gap(conversation);
+    receipts_.on_gap(conversation);
   }
   pump(now, out);
 }
@@ -39,6 +40,7 @@ void ClientImpl::resume_backfill() {
   for (const ConversationId& conversation : conversations) {
     gaps_.truncate(conversation, inbox_.taken(conversation));
     backfill_.on_gap(conversation);
+    receipts_.on_gap(conversation);
   }
 }
 
@@ -50,6 +52,7 @@ absl::Status ClientImpl::replay_gaps(const ConversationId& conversation, const J
 void ClientImpl::report_skips(Outputs& out) {
   for (const Skip& skip : inbox_.take_skips()) {
     backfill_.on_gap(skip.conversation);
+    receipts_.on_gap(skip.conversation);
     ask_for_watermark(skip.conversation);
     out.skips.push_back(skip);
   }
@@ -71,6 +74,7 @@ bool ClientImpl::on_backfill_page(MonoTime now, const HistoryPage& page, Outputs
   absl::StatusOr<std::optional<Backfilled>> result = backfill_.on_page(page, now);
   if (!result.ok() || !result->has_value()) return result.ok();
   Backfilled& filled = out.backfills.emplace_back(**std::move(result));
+  bool has_new_own = false;
   for (Event& event : filled.events) {
     const Seq seq(event.seq());
     (void)expire_copy(event, clock_.at({now, own_wall_}));
@@ -78,8 +82,9 @@ bool ClientImpl::on_backfill_page(MonoTime now, const HistoryPage& page, Outputs
     if (config_.takes_calls && !event.has_about()) phone_.on_event(call_context(now), filled.conversation, event);
     if (UserId(event.sender()) != identity_.credentials().user) continue;
     receipts_.on_late_event(filled.conversation, seq);
-    if (receipts_.on_own_event(filled.conversation, seq)) marks_dirty_.insert(filled.conversation);
+    has_new_own |= receipts_.on_own_event(filled.conversation, seq);
   }
+  if (has_new_own) journal_.write(marks_record(filled.conversation));  // No replay will bring these events.
   return true;
 }
 

@@ -20,6 +20,10 @@ void Receipts::on_late_event(const ConversationId& conversation, Seq seq) {
   lane.own_late = std::max(lane.own_late, seq);
 }
 
+void Receipts::on_gap(const ConversationId& conversation) {
+  if (!std::exchange(lanes_[conversation].has_skipped, true)) late_.insert(conversation);
+}
+
 std::optional<MarksMoved> Receipts::merge(const ConversationId& conversation, UserId user, Seq delivered, Seq read) {
   delivered = std::max(delivered, read);
   if (delivered == Seq()) return std::nullopt;
@@ -52,7 +56,7 @@ void Receipts::forget_all() {
 }
 
 bool Receipts::is_settled(const ConversationId& conversation, const Lane& lane) const {
-  if (lane.own == Seq()) return true;
+  if (lane.own == Seq()) return !lane.has_skipped || conversation.is_with_oneself();
   if (conversation.is_group()) return false;
   if (conversation.is_with_oneself()) return true;  // there is no other side
   return lane.own_read >= lane.own;

@@ -33,6 +33,8 @@ class Receipts {
   bool on_own_event(const ConversationId& conversation, Seq seq);
   // It was said a while ago: by another device, while this one was away, or by this one, which had no answer.
   void on_late_event(const ConversationId& conversation, Seq seq);
+  // The device has skipped events, among which may be this user's own.
+  void on_gap(const ConversationId& conversation);
   // The marks of a member; what to tell the application, if anything grew.
   [[nodiscard]] std::optional<MarksMoved> merge(const ConversationId& conversation, UserId user, Seq delivered,
                                                 Seq read);
@@ -57,6 +59,7 @@ class Receipts {
     Seq own_late;  // likewise, of those that were heard of late
     Seq own_read;  // of a direct conversation: up to where the other side has read, as far as the journal knows
     std::map<UserId, std::pair<Seq, Seq>> marks;  // delivered, read
+    bool has_skipped = false;
   };
   [[nodiscard]] bool is_settled(const ConversationId& conversation, const Lane& lane) const;
 
