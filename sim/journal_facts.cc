@@ -10,6 +10,7 @@ namespace chasqui::sim {
 JournalReplaced journal_facts(std::uint32_t device, const std::vector<std::string>& journal) {
   JournalReplaced fact{device, {}, {}};
   std::map<ConversationId, Seq> shown;
+  std::map<ConversationId, Seq> skipped;
   const auto known = [](const std::string& bytes) { return ConversationId::parse(bytes).value_or(ConversationId()); };
   for (const std::string& bytes : journal) {
     client::JournalRecord record;
@@ -19,6 +20,9 @@ JournalReplaced journal_facts(std::uint32_t device, const std::vector<std::strin
       seq = std::max(seq, Seq(record.shown().seq()));
     } else if (record.has_position()) {
       shown[known(record.position().conversation())] = Seq(record.position().shown());
+    } else if (record.has_gaps() && !record.gaps().ranges().empty()) {  // The device may lack these events (I78).
+      Seq& seq = skipped[known(record.gaps().conversation())];
+      seq = std::max(seq, Seq(*record.gaps().ranges().rbegin()));
     } else if (record.has_sent()) {
       const ConversationId conversation = known(record.sent().conversation());
       const OutboxSeq ticket(record.sent().ticket());
@@ -37,6 +41,7 @@ JournalReplaced journal_facts(std::uint32_t device, const std::vector<std::strin
       });
     }
   }
+  for (const auto& [conversation, seq] : skipped) shown[conversation] = std::max(shown[conversation], seq);
   for (const auto& [conversation, seq] : shown) {
     if (seq) fact.shown.emplace_back(conversation, seq);
   }

@@ -31,6 +31,7 @@ struct VirtualNode {
   SimStore store;
   SimLog log;
   std::uint32_t store_level = levels::first;  // it refuses programs that apply less (core/base/levels.h)
+  std::uint32_t links_level = levels::first;  // It refuses peers whose programs apply less.
 
   // The process; none while it is down.
   std::uint32_t level = levels::newest;  // of its program

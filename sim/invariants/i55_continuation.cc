@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/digest.h"
 #include "core/base/keys.h"
 #include "core/shard/state_verifier.h"
 #include "proto/state.pb.h"
@@ -56,7 +57,11 @@ void RestoredClusterServes::check_replica(const testing::MemStore& store) {
 void RestoredClusterServes::check_device(const ContinuedDevice& device) {
   const UserId user = device.credentials.user;
   const auto account = stored<state::Account>(keys::account(shard_of(user, run_->shards), user));
-  const bool has_login = !account.security().is_suspended() &&
+  // A recovery may apply an uncommitted entry, which has given this device's ID to another login.
+  const auto login = stored<state::Device>(keys::device(shard_of(user, run_->shards), user, device.credentials.device));
+  const bool is_of_another =
+      !login.secret_hash().empty() && login.secret_hash() != view(blake2b_256(device.credentials.secret));
+  const bool has_login = !account.security().is_suspended() && !is_of_another &&
                          std::ranges::count(account.devices(), device.credentials.device.value()) > 0;
   if (!has_login) return expect(device.accepted.empty() && !device.has_synced, device, "is served without a login");
   expect(device.sent_away.empty(), device, "is sent away with " + device.sent_away);

@@ -52,7 +52,9 @@ void ControlTraffic::check_frame_at_rest(Time at, const ControlFrameSent& sent) 
   }
   require(!frame.leads().shards().empty(), at, sent, "a control frame, although nothing has changed");
   if (!frame.has_leads()) return;
-  require(at - nodes_[sent.node].peers[sent.to].announced_at >= announcement_gap_min, at, sent,
+  const Peer& peer = nodes_[sent.node].peers[sent.to];
+  // A leader also announces itself on a new path, such as the link after a tunnel has closed.
+  require(at - peer.announced_at >= announcement_gap_min || peer.announced_at == peer.tunnel_changed_at, at, sent,
           "too many announcements, although nothing has changed");
 }
 

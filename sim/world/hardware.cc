@@ -185,7 +185,7 @@ std::string Hardware::wiped(VirtualNode& node) const {
   }
   node.saved_clock = {};
   node.has_lost_blobs = true;
-  node.store_level = levels::first;
+  node.store_level = node.links_level = levels::first;
   node.former_log = std::move(node.log);
   node.log = SimLog();
   node.store.wipe();

@@ -96,6 +96,7 @@ void Nodes::carry_out(VirtualNode& node, Time at, Outputs& outputs) {
     } else if (std::holds_alternative<FlushStore>(output)) {
       flush_soon(node);
     } else if (const auto* refuse = std::get_if<RefuseOlder>(&output)) {
+      if (refuse->at == RefuseOlder::At::Links) node.links_level = refuse->level;
       if (refuse->at != RefuseOlder::At::Store) continue;
       node.store_level = std::max(node.store_level, refuse->level);
       feed(node, OlderRefused{refuse->level});

@@ -65,6 +65,17 @@ void Processes::change_program(VirtualNode& node, const Item& item) {
   for (const auto& each : nodes) each->level = level;
 }
 
+void Processes::upgrade_refused_programs() {
+  if (!plan_.is_cluster()) return;
+  std::uint32_t required = levels::first;
+  for (const auto& node : world_.nodes) required = std::max(required, node->store_level);
+  for (const auto& node : world_.nodes) {
+    if (node->level >= required || !world_.stores.has_lost_a_store(plan_.process_of(node->index))) continue;
+    crash(*node, 0, false);
+    for (const auto& each : world_.nodes.of_process(plan_.process_of(node->index))) each->level = required;
+  }
+}
+
 void Processes::stop(VirtualNode& node, const Item& item) {
   const std::uint32_t process = plan_.process_of(node.index);
   bool has_begun = false;

@@ -20,6 +20,8 @@ class Processes : public Part {
   void cut_power(Time down);  // of all at once
   void pause(VirtualNode& node, const Item& item);
   void change_program(VirtualNode& node, const Item& item);
+  // A node with a new disk does not hold back an upgrade. If the others then refuse its program, it is upgraded too.
+  void upgrade_refused_programs();
 
   // A planned stop, as an operator's: the server sends its people away and gives to others what it leads; then its
   // program ends with all on its disk, and another runs there after a while.

@@ -57,6 +57,7 @@ void Settling::heal() {
   world_.hostiles.leave();
   world_.repairs.heal();
   world_.archives.heal();
+  world_.processes.upgrade_refused_programs();
   world_.nodes.heal();
   world_.peers.heal();
   world_.cluster_tap.heal();

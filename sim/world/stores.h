@@ -49,6 +49,7 @@ class Stores : public Part {
   [[nodiscard]] bool is_member(std::uint32_t process, std::uint32_t other) const;  // as the first one sees it
   // Whether a link between them may stand.
   [[nodiscard]] bool know_each_other(std::uint32_t process, std::uint32_t other) const;
+  [[nodiscard]] bool has_lost_a_store(std::uint32_t process) const { return processes_[process].lost > 0; }
   // False: its node has lost that store.
   [[nodiscard]] bool stands(ReplicaId replica) const;
 

@@ -57,8 +57,11 @@ void Survey::add_strangers(Conditions& conditions) const {
   for (std::uint32_t one = 0; one < plan_.nodes; ++one) {
     for (std::uint32_t other = 0; other < one && conditions.works[one]; ++other) {
       const std::pair processes(plan_.process_of(other), plan_.process_of(one));
+      // A node with a new disk can start an older program than the others still accept.
+      const bool is_too_old = world_.nodes[one]->level < world_.nodes[other]->links_level ||
+                              world_.nodes[other]->level < world_.nodes[one]->links_level;
       if (conditions.works[other] && processes.first != processes.second &&
-          !world_.stores.know_each_other(processes.first, processes.second))
+          (is_too_old || !world_.stores.know_each_other(processes.first, processes.second)))
         conditions.strangers.insert(processes);
     }
   }
