@@ -1,21 +1,21 @@
 // Tries every operation of the served document as every kind of caller. An operation without a rule below fails.
-import assert from "node:assert/strict";
-import { createECDH, randomBytes } from "node:crypto";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { test } from "node:test";
+import assert from 'node:assert/strict';
+import { createECDH, randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
 
-import { URI } from "otpauth";
+import { URI } from 'otpauth';
 
-import { temporaryFolder } from "../harness/node/processes.mjs";
-import { bodyOf, Client, fails, type Input, Operator, type Schemas } from "./harness/client.ts";
-import { Endpoint } from "./harness/endpoint.ts";
-import { appendToUpload, createUpload, headerOf, sendFile, tusHeaders } from "./harness/files.ts";
-import { newLink } from "./harness/frames.ts";
-import { type OperationId, routes } from "./harness/openapi.ts";
-import { ScimClient, scimPath } from "./harness/scim.ts";
-import { Server } from "./harness/server.ts";
-import { Site } from "./harness/site.ts";
+import { temporaryFolder } from '../harness/node/processes.mjs';
+import { bodyOf, Client, fails, type Input, Operator, type Schemas } from './harness/client.ts';
+import { Endpoint } from './harness/endpoint.ts';
+import { appendToUpload, createUpload, headerOf, sendFile, tusHeaders } from './harness/files.ts';
+import { newLink } from './harness/frames.ts';
+import { type OperationId, routes } from './harness/openapi.ts';
+import { ScimClient, scimPath } from './harness/scim.ts';
+import { Server } from './harness/server.ts';
+import { Site } from './harness/site.ts';
 import {
   allScopes,
   hashOf,
@@ -29,18 +29,18 @@ import {
   password,
   register,
   User,
-} from "./harness/users.ts";
+} from './harness/users.ts';
 
 const endpoint = await Endpoint.start();
 const site = await Site.start();
-const relaySecret = join(temporaryFolder(), "secret");
-writeFileSync(relaySecret, "a secret for the relay");
+const relaySecret = join(temporaryFolder(), 'secret');
+writeFileSync(relaySecret, 'a secret for the relay');
 const server = await Server.start({
   ...site.settings,
-  "calls.turn_urls": ["turn:relay.example.org"],
-  "calls.turn_secret_file": relaySecret,
-  "accounts.directory": true,
-  "outbound.allow": [endpoint.origin],
+  'calls.turn_urls': ['turn:relay.example.org'],
+  'calls.turn_secret_file': relaySecret,
+  'accounts.directory': true,
+  'outbound.allow': [endpoint.origin],
 });
 const operator = new Operator(server);
 const anonymous = new Client(server);
@@ -48,13 +48,13 @@ const anonymous = new Client(server);
 // The administrator is not a member of any group. The suspended user was an administrator. Both bots are members.
 const [owner, member, nonMember] = [await register(server), await register(server), await register(server)];
 const [admin, suspended, bystander] = [await register(server), await newAdmin(server), await register(server)];
-await operator.call("set_admin", { user: admin.handle, is_admin: true });
-const [bot, otherBot] = [await newBot(admin, allScopes), await newBot(admin, ["profiles"])];
+await operator.call('set_admin', { user: admin.handle, is_admin: true });
+const [bot, otherBot] = [await newBot(admin, allScopes), await newBot(admin, ['profiles'])];
 const members = [member, bystander, suspended, bot, otherBot];
 const conversation = await owner.createGroup(...members);
-const file = await sendFile(member, conversation, "minutes");
-const hook = new Client(server, (await admin.call("create_hook", { user: bot.handle, to: conversation })).token);
-await operator.call("suspend_user", { user: suspended.handle });
+const file = await sendFile(member, conversation, 'minutes');
+const hook = new Client(server, (await admin.call('create_hook', { user: bot.handle, to: conversation })).token);
+await operator.call('suspend_user', { user: suspended.handle });
 
 // By scope: a token with all other scopes, and a token with only that one.
 const botTokens = new Map<string | undefined, [User, User]>();
@@ -63,8 +63,8 @@ for (const scope of allScopes) {
   botTokens.set(scope, [await newToken(admin, otherBot.handle, others), await newToken(admin, bot.handle, [scope])]);
 }
 
-const scimBot = await newBot(admin, ["scim"]);
-botTokens.set("scim", [bot, scimBot]);
+const scimBot = await newBot(admin, ['scim']);
+botTokens.set('scim', [bot, scimBot]);
 
 function callersFor(scope: string | undefined) {
   const [botWithoutScope, botWithScope] = botTokens.get(scope) ?? [otherBot, bot];
@@ -72,10 +72,10 @@ function callersFor(scope: string | undefined) {
 }
 type Caller = keyof ReturnType<typeof callersFor>;
 
-const people: Caller[] = ["nonMember", "admin", "member", "owner"];
-const accounts: Caller[] = [...people, "botWithScope"];
-const everyone: Caller[] = [...accounts, "botWithoutScope", "hook", "suspended", "anonymous"];
-const groupMembers: Caller[] = ["member", "owner", "botWithScope"];
+const people: Caller[] = ['nonMember', 'admin', 'member', 'owner'];
+const accounts: Caller[] = [...people, 'botWithScope'];
+const everyone: Caller[] = [...accounts, 'botWithoutScope', 'hook', 'suspended', 'anonymous'];
+const groupMembers: Caller[] = ['member', 'owner', 'botWithScope'];
 
 // The allowed callers get `status`. The others get 401 without a valid token and 403 with one, except for `refusals`.
 interface Rule<Id extends OperationId> {
@@ -86,38 +86,38 @@ interface Rule<Id extends OperationId> {
   // Prepares the input for one caller, or sends the request itself.
   input?: (caller: Client) => Input<Id> | Promise<Input<Id> | Response>;
 }
-type AnyRule = Omit<Rule<never>, "input"> & { input?: (caller: Client) => object | Promise<object> };
+type AnyRule = Omit<Rule<never>, 'input'> & { input?: (caller: Client) => object | Promise<object> };
 
 const access = (scope?: string) => (allowed: Caller[], status: number) => ({ scope, allowed, status });
-const [reading, writing, groups] = [access("messages:read"), access("messages:write"), access("groups")];
-const [files, profiles, unscoped] = [access("files"), access("profiles"), access()];
-const admins = (status: number) => access("admin")(["admin", "botWithScope"], status);
-const applications = (status: number) => access("guests")(["botWithScope"], status);
-const scimClients = (status: number) => access("scim")(["botWithScope"], status);
+const [reading, writing, groups] = [access('messages:read'), access('messages:write'), access('groups')];
+const [files, profiles, unscoped] = [access('files'), access('profiles'), access()];
+const admins = (status: number) => access('admin')(['admin', 'botWithScope'], status);
+const applications = (status: number) => access('guests')(['botWithScope'], status);
+const scimClients = (status: number) => access('scim')(['botWithScope'], status);
 
-const poll = { question: "When?", options: ["Now", "Later"] };
-const aMessage = () => member.send(conversation, "hi");
-const aText = async () => ({ ...(await aMessage()), text: "👍" });
+const poll = { question: 'When?', options: ['Now', 'Later'] };
+const aMessage = () => member.send(conversation, 'hi');
+const aText = async () => ({ ...(await aMessage()), text: '👍' });
 const aGroup = async () => ({ conversation: await owner.createGroup(...members) });
 const aMember = async () => ({ ...(await aGroup()), user: bystander.handle });
 const aPoll = async () => {
-  const { seq } = await member.call("send_poll", { to: conversation, ...poll });
+  const { seq } = await member.call('send_poll', { to: conversation, ...poll });
   return { conversation, seq };
 };
-const aMessageElsewhere = async () => member.send((await aGroup()).conversation, "hi"); // A group has few pins.
+const aMessageElsewhere = async () => member.send((await aGroup()).conversation, 'hi'); // A group has few pins.
 const aPeer = async () => ({ conversation: (await newUser(server)).handle });
 const aGroupLink = async () => {
   const group = await aGroup();
-  return { ...group, link: await owner.call("create_group_link", { ...group, asks_approval: true }) };
+  return { ...group, link: await owner.call('create_group_link', { ...group, asks_approval: true }) };
 };
 const aUser = async () => ({ user: (await newUser(server)).handle });
-const aBot = async () => ({ user: (await operator.call("create_bot", { handle: newHandle() })).handle });
-const aDevice = () => ({ device_name: "laptop", secret_hash: hashOf(randomBytes(32)) });
-const anInvitation = async () => ({ id: `invitation.${(await operator.call("create_invitation")).id}` });
-const anUpload = async () => headerOf(await createUpload(member, conversation, "x"), "Location");
+const aBot = async () => ({ user: (await operator.call('create_bot', { handle: newHandle() })).handle });
+const aDevice = () => ({ device_name: 'laptop', secret_hash: hashOf(randomBytes(32)) });
+const anInvitation = async () => ({ id: `invitation.${(await operator.call('create_invitation')).id}` });
+const anUpload = async () => headerOf(await createUpload(member, conversation, 'x'), 'Location');
 const aReport = async () => {
-  const { seq } = await sendFile(member, conversation, "evidence");
-  return { id: (await owner.call("create_report", { conversation, seq })).id };
+  const { seq } = await sendFile(member, conversation, 'evidence');
+  return { id: (await owner.call('create_report', { conversation, seq })).id };
 };
 const aScimUser = async () => ({ id: (await new ScimClient(scimBot).create({ userName: newHandle() })).id });
 const toScimUser = (method: string, body: () => object) => async (caller: Client) =>
@@ -128,21 +128,21 @@ const toScimGroup = (method: string, body: () => object) => async (caller: Clien
 const aWaitingReturn = async () => {
   const [scim, user] = [new ScimClient(scimBot), await aScimUser()];
   await scim.setActive(user, false);
-  await fails(scim.patch(user, { op: "replace", value: { active: true, externalId: newHandle() } }), 409);
+  await fails(scim.patch(user, { op: 'replace', value: { active: true, externalId: newHandle() } }), 409);
   return { user: `id:${user.id}` };
 };
 const aGuest = async () => ({ user: (await logInEmbedded(bot)).handle });
 const aSubscription = () => ({
   endpoint: `${endpoint.origin}/push`,
-  keys: { p256dh: createECDH("prime256v1").generateKeys("base64url"), auth: randomBytes(16).toString("base64url") },
+  keys: { p256dh: createECDH('prime256v1').generateKeys('base64url'), auth: randomBytes(16).toString('base64url') },
 });
 // Chat settings belong to the caller, and non-members have no such chat.
 const chatOwners = (status: number) => ({ ...writing(groupMembers, status), refusals: { nonMember: 404, admin: 404 } });
 const credentials = { handle: bystander.handle, password };
-const random = "A".repeat(43);
+const random = 'A'.repeat(43);
 // An upload does not exist for any token except the one that created it.
 const uploader = (status: number) => ({
-  ...files(["member"], status),
+  ...files(['member'], status),
   refusals: {
     owner: 404,
     admin: 404,
@@ -157,36 +157,36 @@ const uploader = (status: number) => ({
 // The three TOTP operations run in the order of the document, and each person's state passes from one to the next.
 const recoveryCodes = new Map<Client, string | undefined>();
 async function confirmTotp(caller: Client): Promise<Response | { code: string }> {
-  const setup = await caller.attempt("begin_totp", { password });
-  if (!setup.ok) return { code: "000000" };
-  const { uri } = await bodyOf<Schemas["TotpSetup"]>(setup);
-  const response = await caller.attempt("confirm_totp", { code: URI.parse(uri).generate() });
-  recoveryCodes.set(caller, (await bodyOf<Schemas["RecoveryCodes"]>(response)).codes[0]);
+  const setup = await caller.attempt('begin_totp', { password });
+  if (!setup.ok) return { code: '000000' };
+  const { uri } = await bodyOf<Schemas['TotpSetup']>(setup);
+  const response = await caller.attempt('confirm_totp', { code: URI.parse(uri).generate() });
+  recoveryCodes.set(caller, (await bodyOf<Schemas['RecoveryCodes']>(response)).codes[0]);
   return response;
 }
 
 // A caller that may log out does so with a spare token, because the later operations need its own.
 async function logOutSpare(caller: Client): Promise<Response> {
   const person = [owner, member, nonMember, admin].find((one) => one === caller);
-  if (person) return (await logIn(person)).attempt("log_out");
+  if (person) return (await logIn(person)).attempt('log_out');
   const isBot = caller === bot || caller === otherBot;
-  return (isBot ? await newBot(operator, ["files"]) : caller).attempt("log_out");
+  return (isBot ? await newBot(operator, ['files']) : caller).attempt('log_out');
 }
 
 const rules: { [Id in OperationId]?: Rule<Id> } = {
-  send_message: { ...writing(groupMembers, 201), input: () => ({ to: conversation, text: "hi" }) },
+  send_message: { ...writing(groupMembers, 201), input: () => ({ to: conversation, text: 'hi' }) },
   send_poll: { ...writing(groupMembers, 201), input: () => ({ to: conversation, ...poll }) },
   list_conversations: reading(accounts, 200),
   get_conversation: { ...reading(groupMembers, 200), input: () => ({ conversation }) },
   list_messages: { ...reading(groupMembers, 200), input: () => ({ conversation }) },
-  search_messages: { ...reading(groupMembers, 200), input: () => ({ conversation, q: "a" }) },
+  search_messages: { ...reading(groupMembers, 200), input: () => ({ conversation, q: 'a' }) },
   get_message: { ...reading(groupMembers, 200), input: aMessage },
-  edit_message: { ...writing(["member"], 200), input: aText },
-  delete_message: { ...writing(["member", "owner"], 200), input: aMessage },
+  edit_message: { ...writing(['member'], 200), input: aText },
+  delete_message: { ...writing(['member', 'owner'], 200), input: aMessage },
   set_reaction: { ...writing(groupMembers, 200), input: aText },
   delete_reaction: { ...writing(groupMembers, 200), input: aMessage },
-  stream_text: { ...writing(["botWithScope"], 204), input: () => ({ conversation, text: "hi" }) },
-  cancel_stream: { ...writing(["botWithScope"], 204), input: () => ({ conversation }) },
+  stream_text: { ...writing(['botWithScope'], 204), input: () => ({ conversation, text: 'hi' }) },
+  cancel_stream: { ...writing(['botWithScope'], 204), input: () => ({ conversation }) },
   count_reactions: { ...reading(groupMembers, 200), input: aMessage },
   set_vote: { ...writing(groupMembers, 200), input: async () => ({ ...(await aPoll()), votes: [0] }) },
   delete_vote: { ...writing(groupMembers, 200), input: aPoll },
@@ -196,7 +196,7 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
     ...writing(groupMembers, 200),
     input: async () => {
       const message = await aMessageElsewhere();
-      await member.call("pin_message", message);
+      await member.call('pin_message', message);
       return message;
     },
   },
@@ -206,8 +206,8 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   block_user: { ...writing(accounts, 200), input: aPeer },
   unblock_user: { ...writing(accounts, 200), input: aPeer },
   mark_read: { ...reading(groupMembers, 204), input: aMessage },
-  poll_events: reading(["botWithScope"], 200),
-  post_hook: { ...unscoped(["hook"], 200), input: ({ token = "none" }) => ({ token, text: "hi" }) },
+  poll_events: reading(['botWithScope'], 200),
+  post_hook: { ...unscoped(['hook'], 200), input: ({ token = 'none' }) => ({ token, text: 'hi' }) },
 
   get_chat: {
     ...reading(groupMembers, 200),
@@ -219,12 +219,12 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   delete_chat: { ...writing(groupMembers, 204), input: aGroup },
   star_message: { ...writing(groupMembers, 204), input: aMessage },
   unstar_message: { ...chatOwners(204), input: aMessage },
-  preview_link: { ...writing(accounts, 200), input: () => ({ url: site.publish("<title>Page</title>") }) },
+  preview_link: { ...writing(accounts, 200), input: () => ({ url: site.publish('<title>Page</title>') }) },
 
-  create_group: { ...groups(accounts, 201), input: () => ({ title: "Team" }) },
+  create_group: { ...groups(accounts, 201), input: () => ({ title: 'Team' }) },
   get_group: { ...groups(groupMembers, 200), input: () => ({ conversation }) },
-  edit_group: { ...groups(groupMembers, 200), input: () => ({ conversation, title: "Crew" }) },
-  delete_group: { ...groups(["owner"], 200), input: aGroup },
+  edit_group: { ...groups(groupMembers, 200), input: () => ({ conversation, title: 'Crew' }) },
+  delete_group: { ...groups(['owner'], 200), input: aGroup },
   join_group: { ...groups([], 200), input: async () => ({ conversation: await bystander.createGroup() }) },
   preview_group: {
     ...groups(accounts, 200),
@@ -239,75 +239,75 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
     input: () => ({ conversation }),
   },
   set_group_permissions: {
-    ...groups(["owner"], 200),
-    input: () => ({ conversation, send: "member", edit: "member", add: "member", history_to_newcomers: false }),
+    ...groups(['owner'], 200),
+    input: () => ({ conversation, send: 'member', edit: 'member', add: 'member', history_to_newcomers: false }),
   },
-  create_group_link: { ...groups(["owner"], 201), input: () => ({ conversation }) },
+  create_group_link: { ...groups(['owner'], 201), input: () => ({ conversation }) },
   revoke_group_link: {
-    ...groups(["owner"], 200),
+    ...groups(['owner'], 200),
     input: async () => {
       const { conversation, link } = await aGroupLink();
       return { conversation, id: link.id };
     },
   },
   answer_join_request: {
-    ...groups(["owner"], 200),
+    ...groups(['owner'], 200),
     input: async () => {
       const [{ conversation, link }, user] = [await aGroupLink(), await newUser(server)];
-      await fails(user.call("join_group", { conversation, secret: link.secret }), 400);
+      await fails(user.call('join_group', { conversation, secret: link.secret }), 400);
       return { conversation, user: user.handle, admit: true };
     },
   },
   lift_ban: {
-    ...groups(["owner"], 200),
+    ...groups(['owner'], 200),
     input: async () => {
       const target = await aMember();
-      await owner.call("remove_member", { ...target, ban: true });
+      await owner.call('remove_member', { ...target, ban: true });
       return target;
     },
   },
   add_members: { ...groups(groupMembers, 200), input: async () => ({ conversation, users: [(await aUser()).user] }) },
-  set_member_role: { ...groups(["owner"], 200), input: async () => ({ ...(await aMember()), role: "admin" }) },
-  remove_member: { ...groups(["owner"], 200), input: aMember },
+  set_member_role: { ...groups(['owner'], 200), input: async () => ({ ...(await aMember()), role: 'admin' }) },
+  remove_member: { ...groups(['owner'], 200), input: aMember },
 
-  create_upload: { ...files(groupMembers, 201), input: (caller) => createUpload(caller, conversation, "x") },
-  append_upload: { ...uploader(204), input: async (caller) => appendToUpload(caller, await anUpload(), "x") },
+  create_upload: { ...files(groupMembers, 201), input: (caller) => createUpload(caller, conversation, 'x') },
+  append_upload: { ...uploader(204), input: async (caller) => appendToUpload(caller, await anUpload(), 'x') },
   get_upload: {
     ...uploader(200),
-    input: async (caller) => caller.raw("HEAD", await anUpload(), undefined, tusHeaders),
+    input: async (caller) => caller.raw('HEAD', await anUpload(), undefined, tusHeaders),
   },
   cancel_upload: {
     ...uploader(204),
-    input: async (caller) => caller.raw("DELETE", await anUpload(), undefined, tusHeaders),
+    input: async (caller) => caller.raw('DELETE', await anUpload(), undefined, tusHeaders),
   },
-  download_file: { ...files(groupMembers, 200), input: (caller) => caller.raw("GET", file.url) },
-  create_file_link: { ...files(groupMembers, 201), input: (caller) => caller.raw("POST", file.url) },
+  download_file: { ...files(groupMembers, 200), input: (caller) => caller.raw('GET', file.url) },
+  create_file_link: { ...files(groupMembers, 201), input: (caller) => caller.raw('POST', file.url) },
 
-  get_me: unscoped([...accounts, "botWithoutScope"], 200),
-  log_out: { ...unscoped([...accounts, "botWithoutScope"], 204), input: logOutSpare },
-  log_in_embedded: { ...access("embed")(["botWithScope"], 201), input: () => ({ external_id: "customer-1" }) },
-  find_guest: { ...applications(200), input: () => ({ external_id: "customer-1" }) }, // log_in_embedded creates it.
-  rename_guest: { ...applications(204), input: async () => ({ ...(await aGuest()), name: "Ana" }) },
+  get_me: unscoped([...accounts, 'botWithoutScope'], 200),
+  log_out: { ...unscoped([...accounts, 'botWithoutScope'], 204), input: logOutSpare },
+  log_in_embedded: { ...access('embed')(['botWithScope'], 201), input: () => ({ external_id: 'customer-1' }) },
+  find_guest: { ...applications(200), input: () => ({ external_id: 'customer-1' }) }, // log_in_embedded creates it.
+  rename_guest: { ...applications(204), input: async () => ({ ...(await aGuest()), name: 'Ana' }) },
   suspend_guest: { ...applications(204), input: aGuest },
   restore_guest: { ...applications(204), input: aGuest },
   log_out_guest: { ...applications(204), input: aGuest },
   delete_guest: { ...applications(204), input: aGuest },
   set_confinement: { ...admins(204), input: async () => ({ ...(await aBot()), is_confined: true }) },
-  edit_profile: { ...profiles(accounts, 204), input: () => ({ name: "Ana" }) },
+  edit_profile: { ...profiles(accounts, 204), input: () => ({ name: 'Ana' }) },
   search_directory: profiles(accounts, 200),
   get_profile: { ...profiles(accounts, 200), input: () => ({ user: bystander.handle }) },
   begin_totp: { ...unscoped(people, 200), input: () => ({ password }) },
   confirm_totp: { ...unscoped(people, 200), input: confirmTotp },
   disable_totp: {
     ...unscoped(people, 204),
-    input: (caller) => ({ password, code: recoveryCodes.get(caller) ?? "000000" }),
+    input: (caller) => ({ password, code: recoveryCodes.get(caller) ?? '000000' }),
   },
   list_own_grants: unscoped(people, 200),
   revoke_own_grant: {
     ...unscoped(people, 204),
     input: async (caller) => {
-      await caller.attempt("set_push", aSubscription());
-      return { id: `push_subscription.${caller.token?.split(".", 2).join(".")}` };
+      await caller.attempt('set_push', aSubscription());
+      return { id: `push_subscription.${caller.token?.split('.', 2).join('.')}` };
     },
   },
   get_relay: unscoped(people, 200),
@@ -316,7 +316,7 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   end_do_not_disturb: unscoped(people, 200),
   set_quiet_hours: {
     ...unscoped(people, 200),
-    input: () => ({ time_zone: "America/Lima", periods: [{ days: [], start: "22:00", end: "07:00" }] }),
+    input: () => ({ time_zone: 'America/Lima', periods: [{ days: [], start: '22:00', end: '07:00' }] }),
   },
   delete_quiet_hours: unscoped(people, 200),
   get_push: unscoped(people, 200),
@@ -325,11 +325,11 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   test_push: {
     ...unscoped(people, 200),
     input: async (caller) => {
-      await caller.attempt("set_push", aSubscription());
-      return caller.attempt("test_push");
+      await caller.attempt('set_push', aSubscription());
+      return caller.attempt('test_push');
     },
   },
-  create_report: { ...unscoped(["member", "owner"], 201), input: () => bystander.send(conversation, "rude") },
+  create_report: { ...unscoped(['member', 'owner'], 201), input: () => bystander.send(conversation, 'rude') },
 
   // A token makes no difference to these. login_test.ts tries the credentials of a suspended user.
   get_settings: unscoped(everyone, 200),
@@ -345,50 +345,50 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   delete_account: { ...unscoped(everyone, 200), input: () => ({ ...credentials, is_trial: true }) },
   reset_password: {
     ...unscoped(everyone, 200),
-    input: async () => ({ token: (await operator.call("issue_reset", await aUser())).token, password }),
+    input: async () => ({ token: (await operator.call('issue_reset', await aUser())).token, password }),
   },
 
   // This server has no identity provider, so callers who pass the permission check get 400.
   start_sso: { ...unscoped(everyone, 400), input: () => ({ state: random, code_challenge: random }) },
-  sso_callback: { ...unscoped(everyone, 400), input: () => ({ state: "unknown" }) },
+  sso_callback: { ...unscoped(everyone, 400), input: () => ({ state: 'unknown' }) },
   sso_login: { ...unscoped(everyone, 400), input: () => ({ code: random, code_verifier: random, ...aDevice() }) },
   link_identity: { ...admins(400), input: () => ({ user: bystander.handle, subject: random }) },
-  set_group_claim: { ...admins(400), input: () => ({ conversation, value: "sales" }) },
+  set_group_claim: { ...admins(400), input: () => ({ conversation, value: 'sales' }) },
   begin_identity_link: { ...unscoped(people, 400), input: () => ({ password, state: random, code_challenge: random }) },
   confirm_identity_link: {
     ...unscoped(people, 400),
-    input: () => ({ ticket: "00", code: random, code_verifier: random }),
+    input: () => ({ ticket: '00', code: random, code_verifier: random }),
   },
 
   list_scim_users: scimClients(200),
   create_scim_user: {
     ...scimClients(201),
-    input: (caller) => caller.raw("POST", `${scimPath}/Users`, JSON.stringify({ userName: newHandle() })),
+    input: (caller) => caller.raw('POST', `${scimPath}/Users`, JSON.stringify({ userName: newHandle() })),
   },
   get_scim_user: { ...scimClients(200), input: aScimUser },
-  replace_scim_user: { ...scimClients(200), input: toScimUser("PUT", () => ({ userName: newHandle() })) },
+  replace_scim_user: { ...scimClients(200), input: toScimUser('PUT', () => ({ userName: newHandle() })) },
   patch_scim_user: {
     ...scimClients(200),
-    input: toScimUser("PATCH", () => ({ Operations: [{ op: "replace", path: "active", value: false }] })),
+    input: toScimUser('PATCH', () => ({ Operations: [{ op: 'replace', path: 'active', value: false }] })),
   },
   delete_scim_user: { ...scimClients(204), input: aScimUser },
   list_scim_groups: scimClients(200),
   create_scim_group: {
     ...scimClients(201),
-    input: (caller) => caller.raw("POST", `${scimPath}/Groups`, JSON.stringify({ displayName: newHandle() })),
+    input: (caller) => caller.raw('POST', `${scimPath}/Groups`, JSON.stringify({ displayName: newHandle() })),
   },
   get_scim_group: { ...scimClients(200), input: aScimGroup },
-  replace_scim_group: { ...scimClients(200), input: toScimGroup("PUT", () => ({ displayName: newHandle() })) },
+  replace_scim_group: { ...scimClients(200), input: toScimGroup('PUT', () => ({ displayName: newHandle() })) },
   patch_scim_group: {
     ...scimClients(200),
-    input: toScimGroup("PATCH", () => ({ Operations: [{ op: "remove", path: "members" }] })),
+    input: toScimGroup('PATCH', () => ({ Operations: [{ op: 'remove', path: 'members' }] })),
   },
   delete_scim_group: { ...scimClients(204), input: aScimGroup },
   get_scim_features: scimClients(200),
   list_scim_types: scimClients(200),
-  get_scim_type: { ...scimClients(200), input: () => ({ id: "User" }) },
+  get_scim_type: { ...scimClients(200), input: () => ({ id: 'User' }) },
   list_scim_schemas: scimClients(200),
-  get_scim_schema: { ...scimClients(200), input: () => ({ id: "urn:ietf:params:scim:schemas:core:2.0:User" }) },
+  get_scim_schema: { ...scimClients(200), input: () => ({ id: 'urn:ietf:params:scim:schemas:core:2.0:User' }) },
   assign_scim: {
     ...admins(204),
     input: async () => ({ ...(await aUser()), bot: scimBot.handle, external_id: newHandle() }),
@@ -408,7 +408,7 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   suspend_user: { ...admins(204), input: aUser },
   restore_user: { ...admins(204), input: aUser },
   set_admin: { ...admins(204), input: async () => ({ ...(await aUser()), is_admin: true }) },
-  set_user_name: { ...admins(204), input: async () => ({ ...(await aUser()), name: "Ana" }) },
+  set_user_name: { ...admins(204), input: async () => ({ ...(await aUser()), name: 'Ana' }) },
   issue_reset: { ...admins(201), input: aUser },
   remove_totp: { ...unscoped([], 204), input: () => ({ user: member.handle }) },
   revoke_device: { ...admins(204), input: async () => ({ ...(await aUser()), device: 1 }) },
@@ -422,12 +422,12 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   unset_group_claim: { ...admins(204), input: () => ({ conversation }) },
   list_invitations: admins(200),
   create_invitation: admins(201),
-  revoke_invitation: { ...admins(204), input: async () => ({ id: (await operator.call("create_invitation")).id }) },
+  revoke_invitation: { ...admins(204), input: async () => ({ id: (await operator.call('create_invitation')).id }) },
   list_grants: admins(200),
-  keep_grant: { ...unscoped(["admin"], 200), input: anInvitation },
+  keep_grant: { ...unscoped(['admin'], 200), input: anInvitation },
   revoke_grant: { ...admins(204), input: anInvitation },
   create_bot: { ...admins(201), input: () => ({ handle: newHandle() }) },
-  create_token: { ...admins(201), input: async () => ({ ...(await aBot()), scopes: ["files"] }) },
+  create_token: { ...admins(201), input: async () => ({ ...(await aBot()), scopes: ['files'] }) },
   create_hook: { ...admins(201), input: async () => ({ ...(await aBot()), to: member.handle }) },
   set_webhook: { ...admins(200), input: async () => ({ ...(await aBot()), url: endpoint.origin }) },
   delete_webhook: { ...admins(204), input: aBot },
@@ -467,14 +467,14 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   create_checkpoints: unscoped([], 201),
 };
 
-test("a_suspended_user_cannot_finish_an_upload", async () => {
+test('a_suspended_user_cannot_finish_an_upload', async () => {
   const ana = await newUser(server);
-  const location = await headerOf(await createUpload(ana, await ana.createGroup(), "x"), "Location");
-  await operator.call("suspend_user", { user: ana.handle });
-  await fails(appendToUpload(ana, location, "x").then(bodyOf), 401);
+  const location = await headerOf(await createUpload(ana, await ana.createGroup(), 'x'), 'Location');
+  await operator.call('suspend_user', { user: ana.handle });
+  await fails(appendToUpload(ana, location, 'x').then(bodyOf), 401);
 });
 
-test("every_rule_belongs_to_an_operation", () => {
+test('every_rule_belongs_to_an_operation', () => {
   assert.deepEqual(
     Object.keys(rules).filter((id) => !routes.some(({ operationId }) => operationId === id)),
     [],
@@ -493,10 +493,10 @@ for (const { operationId, method, path } of routes) {
       const expected = rule.allowed.includes(name) ? rule.status : (refusals[name] ?? 403);
       if (response.status !== expected)
         mismatches.push(`${name}: expected ${expected}, got ${response.status} ${await response.text()}`);
-      else if (name === "botWithoutScope" && rule.scope && rule.scope !== "files")
-        await fails(bodyOf(response), 403, "MISSING_SCOPE");
+      else if (name === 'botWithoutScope' && rule.scope && rule.scope !== 'files')
+        await fails(bodyOf(response), 403, 'MISSING_SCOPE');
     }
-    assert.equal(mismatches.length, 0, mismatches.join("\n"));
+    assert.equal(mismatches.length, 0, mismatches.join('\n'));
   });
 }
 
@@ -505,31 +505,31 @@ async function operationsNotRefused(caller: Client, status: number, reason?: str
   const others = [];
   for (const { operationId } of routes) {
     const rule: AnyRule | undefined = rules[operationId];
-    if (!rule || rule.allowed.includes("anonymous") || rule.refusals?.suspended === 404) continue;
-    const prepare = operationId === "confirm_totp" ? () => caller.attempt(operationId, { code: "wrong" }) : rule.input;
+    if (!rule || rule.allowed.includes('anonymous') || rule.refusals?.suspended === 404) continue;
+    const prepare = operationId === 'confirm_totp' ? () => caller.attempt(operationId, { code: 'wrong' }) : rule.input;
     const input = await prepare?.(caller);
     const response = input instanceof Response ? input : await caller.attemptAny(operationId, input);
     // The file routes give 401 without a reason, at which clients keep the message that is being uploaded.
     const isRefused =
-      rule.scope === "files"
+      rule.scope === 'files'
         ? response.status === 401
-        : response.status === status && (!reason || ((await response.json()) as Schemas["Problem"]).reason === reason);
+        : response.status === status && (!reason || ((await response.json()) as Schemas['Problem']).reason === reason);
     if (!isRefused) others.push(operationId);
   }
   return others;
 }
 
-test("a_device_link_and_an_ended_token_are_refused_like_a_revoked_token", async () => {
+test('a_device_link_and_an_ended_token_are_refused_like_a_revoked_token', async () => {
   const issuer = await newAdmin(server);
   const [link, ended] = [await newLink(member), await newBot(issuer, allScopes)];
-  await operator.call("set_admin", { user: issuer.handle, is_admin: false });
+  await operator.call('set_admin', { user: issuer.handle, is_admin: false });
   for (const caller of [link, ended]) assert.deepEqual(await operationsNotRefused(caller, 401), []);
 });
 
-test("a_person_who_must_set_up_totp_can_do_nothing_else", async () => {
-  await server.restart({ "accounts.require_totp": "everyone" });
+test('a_person_who_must_set_up_totp_can_do_nothing_else', async () => {
+  await server.restart({ 'accounts.require_totp': 'everyone' });
   // These people prepare the inputs.
   for (const person of [owner, member, bystander]) await confirmTotp(person);
-  const allowed = await operationsNotRefused(admin, 403, "TOTP_SETUP_REQUIRED");
-  assert.deepEqual(allowed.sort(), ["begin_totp", "confirm_totp", "get_me", "log_out"]);
+  const allowed = await operationsNotRefused(admin, 403, 'TOTP_SETUP_REQUIRED');
+  assert.deepEqual(allowed.sort(), ['begin_totp', 'confirm_totp', 'get_me', 'log_out']);
 });

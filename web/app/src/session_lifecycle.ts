@@ -60,7 +60,7 @@ async function enter(opened: Account): Promise<void> {
   loginId = localStorage.getItem(loginKey);
   if ((localStorage.getItem(userKey) ?? opened.me.id) !== opened.me.id) await eraseLocalData();
   remember(userKey, opened.me.id);
-  const { startBackground, followChatList } = await import('./background.js'); // The login page does not need to load it.
+  const { startBackground, followChatList } = await import('./background.js'); // The login page does not need it.
 
   const unlock = (): void => {
     localStorage.removeItem(lockedKey);

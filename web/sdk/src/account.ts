@@ -603,7 +603,7 @@ export class Account extends Emitter<AccountEvents> {
   async search(words: string, options: SearchOptions = {}): Promise<Message[]> {
     return options.limit === 0 ? [] : (await this.searchPage(words, { ...options, cursor: undefined })).messages;
   }
-  /** Like `search()`, but it reports whether the result is complete or has more pages, and continues from a `cursor`. */
+  /** Like `search()`, but reports whether the result is complete or has more pages, and continues from a `cursor`. */
   searchPage(words: string, options: SearchOptions & { cursor?: string | undefined } = {}): Promise<SearchPage> {
     return searchMessages(this, (id) => this.#conversation(id), words, options);
   }

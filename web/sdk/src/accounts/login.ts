@@ -21,7 +21,7 @@ export interface StoreOptions {
    */
   store: string;
   /**
-   * In a browser, fetches the latest messages of a long backlog first, and the rest in the background. The account emits
+   * In a browser, fetches the latest messages of a long backlog first, and the rest afterwards. The account emits
    * no events for the rest, so use it with `timeline()` and `chatList()`. Pass it each time you open the store. The tab
    * that holds the store decides.
    */

@@ -94,7 +94,7 @@ export class ChatList extends Observable<ChatListSnapshot> {
   async #loadLastMessages(): Promise<void> {
     this.#loads++;
     for (let one = this.#toLoad.pop(); one && this.isOpen; one = this.#toLoad.pop())
-      await one.history({ limit: 1, changes: true, reactions: false }).catch(() => undefined); // The next sync tries again.
+      await one.history({ limit: 1, changes: true, reactions: false }).catch(() => undefined); // The next sync retries.
     this.#loads--;
     this.invalidate();
   }

@@ -98,7 +98,7 @@ export class Conversation extends ChatControls {
     return !this.#last && this.#lastArrived === 0 && (this.state.lastSeq ?? 0) > clearedUpTo(this.state.hidden);
   }
   /**
-   * With `recentFirst`, the time since which this device has all messages. Older ones need a connection. It is undefined
+   * With `recentFirst`, the time since which this device has all messages. Older ones need a server. It is undefined
    * if the device has the whole conversation.
    */
   get storedSince(): Date | undefined {

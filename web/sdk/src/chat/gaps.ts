@@ -1,4 +1,5 @@
-// The ranges of a conversation that a device has skipped, ascending and apart (docs/decisions/0071-recent-events-first.md).
+// The ranges of a conversation that a device has skipped, in ascending order
+// (docs/decisions/0071-recent-events-first.md).
 export interface Gap {
   first: number;
   last: number;

@@ -194,7 +194,7 @@ export interface Stretch {
   after: number | undefined;
   limit: number;
   isReceived?: boolean; // The device has this range, even if it is still syncing.
-  needsRemarks?: boolean; // The device reads from the server even without `recentFirst`, instead of returning undefined.
+  needsRemarks?: boolean; // The device asks the server even without `recentFirst`, instead of returning undefined.
   omitsReactions?: boolean; // The server need not be scanned for reactions, votes and the steps of calls.
 }
 export interface SearchQuery {

@@ -37,7 +37,7 @@ export interface Archive {
   page(range: Stretch): Promise<KeptEvents>;
   // The stored events that modify the messages from `first` to `last`, even if those messages are not stored.
   remarks(conversation: string, first: number, last: number): Promise<Event[]>;
-  // Returns the newest matches. `user` is the ID of the account's user. Only numbers `above` that of a conversation count.
+  // Returns the newest matches. `user` is the account's user ID. Only numbers `above` that of a conversation count.
   search(
     query: SearchQuery,
     context: { terms: Term[]; user: string; above: (conversation: string) => number },
