@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "sim/payload_text.h"
 
@@ -10,7 +11,8 @@ namespace chasqui::sim {
 JournalReplaced journal_facts(std::uint32_t device, const std::vector<std::string>& journal) {
   JournalReplaced fact{device, {}, {}};
   std::map<ConversationId, Seq> shown;
-  std::map<ConversationId, Seq> skipped;
+  std::map<ConversationId, Seq> taken;
+  std::map<ConversationId, std::set<Seq>> kept;
   const auto known = [](const std::string& bytes) { return ConversationId::parse(bytes).value_or(ConversationId()); };
   for (const std::string& bytes : journal) {
     client::JournalRecord record;
@@ -20,9 +22,9 @@ JournalReplaced journal_facts(std::uint32_t device, const std::vector<std::strin
       seq = std::max(seq, Seq(record.shown().seq()));
     } else if (record.has_position()) {
       shown[known(record.position().conversation())] = Seq(record.position().shown());
-    } else if (record.has_gaps() && !record.gaps().ranges().empty()) {  // The device may lack these events (I78).
-      Seq& seq = skipped[known(record.gaps().conversation())];
-      seq = std::max(seq, Seq(*record.gaps().ranges().rbegin()));
+      taken[known(record.position().conversation())] = Seq(record.position().taken());
+    } else if (client::Event event; record.has_taken() && event.ParseFromString(record.taken().event())) {
+      kept[known(record.taken().conversation())].emplace(event.seq());
     } else if (record.has_sent()) {
       const ConversationId conversation = known(record.sent().conversation());
       const OutboxSeq ticket(record.sent().ticket());
@@ -41,7 +43,12 @@ JournalReplaced journal_facts(std::uint32_t device, const std::vector<std::strin
       });
     }
   }
-  for (const auto& [conversation, seq] : skipped) shown[conversation] = std::max(shown[conversation], seq);
+  // The position has passed all events up to the first that waits to be shown. I78 checks those that were skipped.
+  for (const auto& [conversation, last] : taken) {
+    Seq& seq = shown[conversation];
+    const auto next = kept[conversation].upper_bound(seq);
+    seq = std::max(seq, next == kept[conversation].end() ? last : std::min(last, Seq(next->value() - 1)));
+  }
   for (const auto& [conversation, seq] : shown) {
     if (seq) fact.shown.emplace_back(conversation, seq);
   }

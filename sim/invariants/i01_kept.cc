@@ -103,7 +103,13 @@ void Kept::see(Time at, const Fact& fact) {
     }
     auto& seen_there = seen_[replaced->device];
     seen_there.clear();
-    for (const auto& [conversation, seq] : replaced->shown) seen_there[conversation] = seq;
+    const auto owner = owners_.find(replaced->device);
+    for (const auto& [conversation, seq] : replaced->shown) {
+      // The journal's position may have passed withheld events at the end.
+      const bool is_known = model_ != nullptr && model_->fed() && owner != owners_.end();
+      const bool exists = is_known && seq <= model_->head(conversation);
+      seen_there[conversation] = exists ? std::min(seq, model_->last_for(conversation, owner->second)) : seq;
+    }
   } else if (const auto* gone = fact.get_if<DeviceGone>()) {
     owners_.erase(gone->device);
   }

@@ -49,7 +49,12 @@ void ControlTraffic::see_change(Time at, const Fact& fact) {
   if (const auto* link = fact.get_if<LinkReported>()) {
     Peer& peer = nodes_[link->node].peers[link->peer];
     if (std::exchange(peer.is_linked, link->is_up)) peer.broke_at = at;
+    // A node's clock may stand still in a pause, and so may the time for which it remembers a break.
+    const Time paused_after = nodes_[link->node].hindered_at - peer.broke_at;
+    if (paused_after >= 0 && paused_after < breaks_count_for) peer.broke_at = at;
     links_changed_at_ = at;
+  } else if (const auto* hindered = fact.get_if<NodeHindered>()) {
+    nodes_[hindered->node].hindered_at = at;
   } else if (const auto* lead = fact.get_if<LeadChanged>()) {
     Replica& replica = nodes_[lead->node].replicas[lead->shard];
     replica.leads = lead->leads;

@@ -60,6 +60,7 @@ class ControlTraffic : public Invariant {
     std::map<ShardId, Replica> replicas;
     bool is_draining = false;
     Time clock_at = long_ago;
+    Time hindered_at = 2 * long_ago;
     Time unwilling_at = long_ago;  // the last Clock frame that declined a leadership
     std::uint32_t reaches = 0;     // in its last Clock frame
   };

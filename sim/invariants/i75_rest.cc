@@ -129,6 +129,7 @@ bool ControlTraffic::is_willing(Time at, std::uint32_t node) const {
 // The nodes of a large cluster do not count their links, so there this applies only without a partition.
 bool ControlTraffic::is_preferable(std::uint32_t candidate, std::uint32_t leader, ShardId shard) const {
   const std::uint32_t home = rule_.shape().wanted(static_cast<std::uint32_t>(shard.value())).front();
+  if (nodes_[leader].reaches == 0) return candidate == home;  // A restarted candidate may still count its links.
   return nodes_[candidate].reaches + (candidate == home ? 1 : 0) > nodes_[leader].reaches;
 }
 

@@ -198,9 +198,11 @@ def search(site: Organization) -> None:
     site.cli("beto", "send", "ana", "Crème for @ana: see example.org")
     site.cli("ana", "send", "sunday", "I bring the BALL and creme")
     assert texts(site, "laptop", "search", "ball") == ["who brings the ball?", "I bring the BALL and creme"]
-    assert re.fullmatch(r" +2  \S+ \S+  beto in Sunday football: who brings the ball\?\n", site.cli("ana", "search", "ball", "--from", "@Beto").stdout)
+    from_beto = site.cli("ana", "search", "ball", "--from", "@Beto").stdout
+    assert re.fullmatch(r" +2  \S+ \S+  beto in Sunday football: who brings the ball\?\n", from_beto)
     assert "ana to beto: two" in site.cli("ana", "search", "two").stdout
-    assert texts(site, "ana", "search", "CREME", "--in", "beto") == texts(site, "ana", "search", "--has", "mentions") == ["Crème for @ana: see example.org"]
+    for query in (("CREME", "--in", "beto"), ("--has", "mentions")):
+        assert texts(site, "ana", "search", *query) == ["Crème for @ana: see example.org"]
     newest = site.cli("ana", "search", "creme", "--limit", 1, "--since", "yesterday")
     assert "I bring" in newest.stdout and "Crème" not in newest.stdout and "--all" in newest.stderr
     assert site.cli("ana", "search", "ball", "--until", "2001-01-01").stderr == "No results.\n"
