@@ -34,11 +34,15 @@ class Replay {
 
   [[nodiscard]] bool is_over() const { return replaying_.empty(); }
   // Apart from shards without a leader, once they have had time to find one: nobody can say what is committed of them,
-  // or send what is missing.
+  // or send what is missing. Nor does an uncommitted end of the log count, because a leader whose disk hangs may be
+  // unable to commit it until this node takes over.
   [[nodiscard]] bool is_over_where_led(Now now, MonoTime watched_since, const Shards& shards) const {
     return std::ranges::none_of(replaying_, [&](const auto& shard) {
-      const bool is_led = shard.second.committed && shards.at(shard.first).replica.leader() != ReplicaId();
-      return is_led || now.mono < watched_since + leaderless_most;
+      const Shard& held = shards.at(shard.first);
+      const bool is_led = shard.second.committed && held.replica.leader() != ReplicaId();
+      const bool is_behind =
+          is_led && held.machine.applied_index() < std::max(*shard.second.committed, held.replica.commit_index());
+      return is_behind || now.mono < watched_since + leaderless_most;
     });
   }
   void check_invariants(const Shards& shards) const {
