@@ -61,7 +61,14 @@ TEST_F(JournalFacts, a_compacted_journal_says_the_same) {
   add(shown);
   EXPECT_EQ(journal_facts(3, journal).shown, (Shown{{talk, Seq(7)}}));
   add(position);
-  EXPECT_EQ(journal_facts(3, journal).shown, (Shown{{talk, Seq(8)}}));
+  EXPECT_EQ(journal_facts(3, journal).shown, (Shown{{talk, Seq(9)}})) << "event 9 is not kept, so it was skipped";
+  client::Event waiting;
+  waiting.set_seq(9);
+  client::JournalRecord taken;
+  taken.mutable_taken()->set_conversation(talk.str());
+  taken.mutable_taken()->set_event(waiting.SerializeAsString());
+  add(taken);
+  EXPECT_EQ(journal_facts(3, journal).shown, (Shown{{talk, Seq(8)}})) << "event 9 still waits to be shown";
 }
 
 TEST_F(JournalFacts, a_message_told_again_under_another_number_is_one_message) {
