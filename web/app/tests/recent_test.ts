@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { fromBinary } from '@bufbuild/protobuf';
+import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import type { BrowserContext } from 'playwright-core';
 
 import { until } from '../../../tests/harness/node/until.mjs';
-import { ClientMessageSchema } from '../../sdk/src/gen/proto/client_pb.js';
+import { ClientMessageSchema, ServerMessageSchema } from '../../sdk/src/gen/proto/client_pb.js';
 import { laptop, Visitor } from './people.js';
 import { browser, scene } from './scene_fixture.js';
 
@@ -60,6 +60,35 @@ test('offline_it_says_what_it_lacks_and_leaves_that_unread', async () => {
   await until('the chat is marked as read', () => choir.unread < 300);
   assert.deepEqual(visitor.faults, []);
   await page.context().close();
+});
+
+test('an_accepted_message_survives_an_offline_reload_before_its_event_arrives', async () => {
+  let mode: 'up' | 'without events' | 'down' = 'up';
+  const withoutEvents = async (context: BrowserContext): Promise<void> => {
+    await context.routeWebSocket(/./, (socket) => {
+      if (mode === 'down') return void socket.close();
+      socket.connectToServer().onMessage((bytes) => {
+        const message = fromBinary(ServerMessageSchema, Buffer.from(bytes));
+        if (mode !== 'up') message.frames = message.frames.filter(({ body }) => body.case === 'accepted');
+        if (message.frames.length > 0) socket.send(Buffer.from(toBinary(ServerMessageSchema, message)));
+      });
+    });
+  };
+  const { link } = await scene.anaElsewhere.linkDevice();
+  const visitor = await Visitor.arrive(browser, link, { ...laptop, prepare: withoutEvents });
+  const { page } = visitor;
+  await page.locator('nav .row', { hasText: 'line 299' }).click();
+  await visitor.sees('line 299');
+  mode = 'without events';
+  await visitor.write('accepted');
+  await visitor.seesTick('accepted', 'accepted');
+  mode = 'down';
+  await page.reload();
+  await visitor.sees('accepted');
+  mode = 'up';
+  await scene.choir.send('later').until('delivered');
+  await visitor.sees('later');
+  assert.equal(await page.locator('.messages').getByText('accepted', { exact: true }).count(), 1);
 });
 
 test('both_filter_buttons_work_and_leave_room_for_the_words_on_a_phone', async () => {

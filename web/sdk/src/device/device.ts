@@ -18,6 +18,7 @@ import { HistoryReader } from './history_reader.js';
 import { HttpApi } from '../net/http_api.js';
 import { postOnce, postToAny, sendRequest, type HttpRequest } from '../net/http_request.js';
 import { Incoming } from './incoming.js';
+import { keepAccepted } from './accepted_messages.js';
 import { linkOfDevice, secretBytes, type StoreOptions } from '../accounts/login.js';
 import { Names } from '../people/names.js';
 import type {
@@ -309,6 +310,10 @@ export class Device implements Operations, Holder {
         this.#refusals.remove(keyOf(place)).catch(() => undefined); // A crash may have repeated a refused message.
         const payload = this.#outgoing.accepted(place, Number(seq), Number(timeMs), recipientIsSuspended);
         if (payload?.content.case === 'change') this.#onGroupChange(place.conversation, seq, true);
+        if (payload && this.#store.archive) {
+          const fields = { seq, timeMs, outboxSeq, sender: BigInt(this.#login.user), device: this.#login.device };
+          keepAccepted(this.#store.archive, place.conversation, fields, payload);
+        }
         return;
       }
       case 'sendRefused':

@@ -4,6 +4,7 @@
 // server too, unless the device is offline.
 import { create } from '@bufbuild/protobuf';
 
+import { withAccepted } from './accepted_messages.js';
 import type { Archive } from '../storage/archive.js';
 import { idBytes } from '../base/bytes.js';
 import { asError } from '../base/error.js';
@@ -71,7 +72,7 @@ export class HistoryReader {
     const archive = this.#archive;
     if (!archive) return this.#fetch(range, Infinity);
     const gaps = archive.conversation(conversation)?.gaps ?? [];
-    if (!isOnline) return readStored(archive, range, gaps);
+    if (!isOnline) return withAccepted(archive, range, await readStored(archive, range, gaps));
     const certainAbove = isSynced || isReceived ? completeAbove(gaps) : Infinity;
     if (certainAbove === 0 || (after !== undefined && after >= certainAbove)) return archive.page(range);
     if (after !== undefined || (before || Infinity) <= certainAbove + 1) return this.#fetch(range, certainAbove);

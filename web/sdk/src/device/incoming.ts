@@ -1,6 +1,7 @@
 // Stores the events that a device receives, and erases hidden messages.
 //
 // The journal keeps an event until the application has handled it and the archive, if there is one, has stored it.
+import { forgetAccepted } from './accepted_messages.js';
 import type { Archive } from '../storage/archive.js';
 import { alone, idBytes, toHex } from '../base/bytes.js';
 import { shownBy } from '../chat/contents.js';
@@ -110,6 +111,7 @@ export class Incoming {
   #store(conversation: string, event: Event): void {
     this.#archive?.add(conversation, event);
     this.#archive?.keep(conversation, { lastEventSeq: Number(event.seq) });
+    if (this.#archive) forgetAccepted(this.#archive, conversation, event.seq);
     this.#lastReceived.set(conversation, Number(event.seq));
     const hidden = this.#hidden.get(conversation) ?? [];
     if (event.about?.kind === About_Kind.EDIT && hiddenFrom(hidden, Number(event.about.seq)) !== undefined)

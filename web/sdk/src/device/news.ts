@@ -182,6 +182,7 @@ export interface KeptConversation {
   erasedUpTo?: number; // The retention period has erased the messages up to this one.
   hidden?: number[]; // as in ConversationState
   gaps?: Gap[];
+  accepted?: Uint8Array[]; // own messages that the server has accepted, until their events arrive
   backfilledBytes?: number; // counts towards the budget for history
   title?: string; // of a group
   picture?: string; // likewise: its hash; "": none

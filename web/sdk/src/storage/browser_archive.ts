@@ -179,6 +179,7 @@ export class BrowserArchive implements Archive {
       lastSeq: Math.min(lastSeq, last),
       erasedUpTo: Math.min(erasedUpTo, last),
       last: [],
+      accepted: [],
       hidden: hiddenUpTo(hidden, last),
       marks: marks.map(({ user, deliveredSeq, readSeq }) => ({
         user,
