@@ -121,6 +121,9 @@ absl::Status BlobFiles::keep(PartialBlob& blob) const {
   if (absl::Status status = write_file(folder, name, blob.sums().text()); !status.ok()) return status;
   {
     const std::lock_guard lock(moving_);
+    if (changed_ns(path + sums_end) == 0) {  // An earlier copy of the blob has just been removed.
+      if (absl::Status status = write_file(folder, name, blob.sums().text()); !status.ok()) return status;
+    }
     if (::rename(blob.path().c_str(), path.c_str()) != 0) return io_error("cannot rename to", path, errno);
     ::unlink((path + moved_end).c_str());
     ::unlink((path + damaged_end).c_str());
@@ -232,6 +235,14 @@ absl::Status BlobFiles::note_moved(std::string_view hash, const MovedBlob& moved
   const std::string name = path_of(hash).substr(folder.size() + 1) + sums_end;
   if (absl::Status status = write_file(folder, name, moved.sums.text()); !status.ok()) return status;
   return mark_moved(hash, moved.objects);
+}
+
+void BlobFiles::forget_moved(std::string_view hash, std::int64_t before) const {
+  const std::string path = path_of(hash);
+  const std::lock_guard lock(moving_);
+  if (changed_ns(path + moved_end) >= before || has(hash)) return;
+  ::unlink((path + sums_end).c_str());  // A crash now leaves the marker, by which the next call is made.
+  ::unlink((path + moved_end).c_str());
 }
 
 void BlobFiles::for_each_moved(std::int64_t since, const std::function<void(const std::string& hash)>& visit) const {

@@ -71,6 +71,8 @@ class BlobFiles {
   absl::Status move_out(std::string_view hash, const std::vector<std::string>& objects, std::int64_t since) const;
   // The same of one whose bytes never were here.
   absl::Status note_moved(std::string_view hash, const MovedBlob& moved) const;
+  // Removes the marker and the sums of a blob that moved before that time, unless its bytes are here again.
+  void forget_moved(std::string_view hash, std::int64_t before) const;
   // Those that moved at `since` or later.
   void for_each_moved(std::int64_t since, const std::function<void(const std::string& hash)>& visit) const;
 

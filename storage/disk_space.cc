@@ -63,6 +63,8 @@ absl::Status DiskSpace::look() {
     return io_error("cannot get the free disk space of", directory_, errno);
   const std::uint64_t total = std::uint64_t{info.f_blocks} * info.f_frsize / options_.sharers;
   available_bytes_ = std::uint64_t{info.f_bavail} * info.f_frsize / options_.sharers;
+  inodes_ = info.f_files;
+  free_inodes_ = info.f_favail;
   looked_at_ = std::chrono::steady_clock::now();
   disk_bytes_ = options_.disk_bytes_max == 0 ? total : std::min(total, options_.disk_bytes_max);
   return absl::OkStatus();
@@ -84,6 +86,10 @@ std::uint64_t DiskSpace::free_for_new() const {
   return available_bytes_ > ballast_missing_ ? available_bytes_ - ballast_missing_ : 0;
 }
 
+Pressure::Disk DiskSpace::decide_level(Pressure::Disk before) const {
+  return std::max(decide(thresholds_, before, free_for_new()), decide_by_inodes(before, inodes_, free_inodes_));
+}
+
 absl::Status DiskSpace::start() {
   const std::lock_guard lock(mutex_);
   if (disk_bytes_ < 4 * room_needed_bytes_) {
@@ -102,14 +108,14 @@ absl::Status DiskSpace::start() {
                                                        " MiB: free up disk space; no data was lost"));
     }
   }
-  level_ = decide(thresholds_, Pressure::Disk::Ok, free_for_new());
+  level_ = decide_level(Pressure::Disk::Ok);
   return level_ == Pressure::Disk::Ok ? fit_ballast() : absl::OkStatus();
 }
 
 absl::StatusOr<Pressure::Disk> DiskSpace::observe() {
   const std::lock_guard lock(mutex_);
   if (auto status = look(); !status.ok()) return status;
-  level_ = decide(thresholds_, level_, free_for_new());
+  level_ = decide_level(level_);
   if (level_ == Pressure::Disk::NoWrites) release_ballast();
   if (++looks_ % looks_per_measure == 0) measure_store();
   if (level_ == Pressure::Disk::Ok) {
@@ -127,6 +133,10 @@ absl::Status DiskSpace::shrink_ballast() {
 absl::Status DiskSpace::room_for_file(std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
   if (auto status = look(); !status.ok()) return status;
+  if (decide_by_inodes(level_, inodes_, free_inodes_) != Pressure::Disk::Ok) {
+    return absl::ResourceExhaustedError(absl::StrCat("the disk of ", directory_, " has only ", free_inodes_,
+                                                     " free inodes: delete files, or enlarge the file system"));
+  }
   const std::uint64_t share = bytes / options_.sharers;
   if (level_ == Pressure::Disk::Ok && free_for_new() >= thresholds_.no_uploads_bytes + share) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat("the disk of ", directory_, " has ", available_bytes_ / mib,
@@ -216,6 +226,14 @@ Pressure::Disk DiskSpace::level() const {
 std::uint64_t DiskSpace::free_bytes() const {
   const std::lock_guard lock(mutex_);
   return free_for_new();
+}
+std::uint64_t DiskSpace::inodes() const {
+  const std::lock_guard lock(mutex_);
+  return inodes_;
+}
+std::uint64_t DiskSpace::free_inodes() const {
+  const std::lock_guard lock(mutex_);
+  return free_inodes_;
 }
 std::uint64_t DiskSpace::ballast_bytes() const {
   const std::lock_guard lock(mutex_);

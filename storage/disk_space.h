@@ -52,6 +52,8 @@ class DiskSpace {
 
   [[nodiscard]] std::uint64_t disk_bytes() const { return disk_bytes_; }
   [[nodiscard]] Pressure::Disk level() const;
+  [[nodiscard]] std::uint64_t inodes() const;  // of the file system; 0 if it has no limit
+  [[nodiscard]] std::uint64_t free_inodes() const;
   [[nodiscard]] std::uint64_t free_bytes() const;     // as last seen, the missing ballast taken off
   [[nodiscard]] std::uint64_t ballast_bytes() const;  // that stand on the disk now
   [[nodiscard]] DiskThresholds thresholds() const;
@@ -66,6 +68,7 @@ class DiskSpace {
   void release_ballast();
   [[nodiscard]] std::uint64_t ballast_needed() const;
   [[nodiscard]] std::uint64_t free_for_new() const;
+  [[nodiscard]] Pressure::Disk decide_level(Pressure::Disk before) const;
 
   const std::string directory_;
   const std::string ballast_path_;
@@ -74,6 +77,8 @@ class DiskSpace {
   mutable std::mutex mutex_;
   DiskThresholds thresholds_;
   std::uint64_t room_needed_bytes_ = 0;
+  std::uint64_t inodes_ = 0;
+  std::uint64_t free_inodes_ = 0;
   std::uint64_t available_bytes_ = 0;                // as the file system says
   std::chrono::steady_clock::time_point looked_at_;  // when it said so
   std::uint64_t ballast_bytes_ = 0;                  // on the disk

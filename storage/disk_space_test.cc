@@ -26,6 +26,15 @@ TEST(DiskThresholds, are_the_smaller_of_a_share_and_a_size) {
   EXPECT_EQ(disk_thresholds(100 * mib, 20 * mib).no_uploads_bytes, 20 * mib);
 }
 
+TEST(DiskThresholds, a_lack_of_inodes_stops_uploads_and_then_writes) {
+  using enum Pressure::Disk;
+  EXPECT_EQ(decide_by_inodes(Ok, 0, 0), Ok) << "the file system has no limit";
+  EXPECT_EQ(decide_by_inodes(Ok, 122'000'000, 20'000), Ok);
+  EXPECT_EQ(decide_by_inodes(Ok, 122'000'000, 19'999), NoUploads);
+  EXPECT_EQ(decide_by_inodes(NoUploads, 122'000'000, 999), NoWrites);
+  EXPECT_EQ(decide_by_inodes(Ok, 5'000, 501), Ok);
+}
+
 TEST(DiskThresholds, uploads_go_first_and_all_comes_back_a_quarter_above) {
   const DiskThresholds thresholds{.no_uploads_bytes = 200, .no_writes_bytes = 100};
   EXPECT_EQ(decide(thresholds, Disk::Ok, 200), Disk::Ok);

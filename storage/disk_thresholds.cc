@@ -38,6 +38,12 @@ std::uint64_t room_to_finish_bytes(std::uint64_t store_bytes, std::uint64_t room
   return std::min(room_needed_bytes, of_any_store + 4 * store_bytes);
 }
 
+Pressure::Disk decide_by_inodes(Pressure::Disk before, std::uint64_t inodes, std::uint64_t free_inodes) {
+  if (inodes == 0) return Pressure::Disk::Ok;
+  return decide({std::min<std::uint64_t>(inodes / 10, 20'000), std::min<std::uint64_t>(inodes / 100, 1'000)}, before,
+                free_inodes);
+}
+
 std::uint64_t ballast_needed_bytes(std::uint64_t disk_bytes, std::uint64_t store_bytes, std::uint64_t bytes_max) {
   constexpr std::uint64_t under_way = 32 * mib;  // limits.log_in_flight_bytes_max
   return std::min({disk_bytes / 50, bytes_max, under_way + room_to_finish_bytes(store_bytes, bytes_max)});

@@ -24,6 +24,9 @@ struct DiskThresholds {
 // `free_bytes`: of which the ballast has been taken off, even while it is released.
 [[nodiscard]] Pressure::Disk decide(const DiskThresholds& thresholds, Pressure::Disk before, std::uint64_t free_bytes);
 
+// The same for inodes, of which each attachment on the disk takes two. A file system without a limit reports 0 in all.
+[[nodiscard]] Pressure::Disk decide_by_inodes(Pressure::Disk before, std::uint64_t inodes, std::uint64_t free_inodes);
+
 // How large a ballast a store of this size needs: what may be under way to its log, and what RocksDB may still write of
 // it. At most `bytes_max` and 2 % of the disk.
 [[nodiscard]] std::uint64_t ballast_needed_bytes(std::uint64_t disk_bytes, std::uint64_t store_bytes,

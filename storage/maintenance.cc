@@ -68,39 +68,48 @@ absl::Status verify_table(const RocksDb& rocks, rocksdb::ColumnFamilyHandle* fam
   return absl::DataLossError(absl::StrCat("the table file ", path, " is damaged: ", status.ToString()));
 }
 
-// Compacts the family in key ranges. Each range also compacts level 0 into level 1, so the ranges are large.
+// It gets the end of each finished range, or nullopt after the last one.
+using RangeDone = std::function<void(const std::optional<std::string>& end)>;
+
+// Compacts the family in key ranges, from the key `from` on. Each range also compacts level 0 into level 1, so the
+// ranges are large.
 absl::Status compact_in_ranges(const RocksDb& rocks, rocksdb::ColumnFamilyHandle* family, std::atomic<bool>& cancelled,
-                               const Throttle& throttle) {
+                               const Throttle& throttle, const std::string& from, const RangeDone& done) {
   rocksdb::CompactRangeOptions options;
   options.exclusive_manual_compaction = false;
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
   options.canceled = &cancelled;
-  const std::vector<rocksdb::LiveFileMetaData> tables = live_tables(rocks, family);
-  std::optional<rocksdb::Slice> begin;
+  std::vector<rocksdb::LiveFileMetaData> tables = live_tables(rocks, family);
+  std::erase_if(tables, [&](const auto& table) { return table.largestkey < from; });
+  if (tables.empty()) done(std::nullopt);
+  std::string begin = from;
   std::uint64_t bytes = 0;
   for (const rocksdb::LiveFileMetaData& table : tables) {
     bytes += table.size;
     const bool is_last = &table == &tables.back();
     if (!is_last && bytes < 4 * rocks.sizing().level_1_bytes) continue;
-    const rocksdb::Slice end = table.largestkey;
+    const rocksdb::Slice first = begin;
+    const rocksdb::Slice last = table.largestkey;
     const rocksdb::Status status =
-        rocks.db().CompactRange(options, family, begin ? &*begin : nullptr, is_last ? nullptr : &end);
+        rocks.db().CompactRange(options, family, begin.empty() ? nullptr : &first, is_last ? nullptr : &last);
+    begin = table.largestkey + '\0';
+    if (status.ok() && !cancelled) done(is_last ? std::nullopt : std::optional(begin));
     if (cancelled || !throttle(std::exchange(bytes, 0))) return absl::CancelledError("the purge was cancelled");
     if (!status.ok()) return from_rocksdb("cannot compact the store", status);
-    begin = end;
   }
   return absl::OkStatus();
 }
 
-absl::Status purge_family(const RocksDb& rocks, rocksdb::ColumnFamilyHandle* family, std::atomic<bool>& cancelled,
-                          const Throttle& throttle) {
+absl::Status purge_family(
+    const RocksDb& rocks, rocksdb::ColumnFamilyHandle* family, std::atomic<bool>& cancelled, const Throttle& throttle,
+    const std::string& from = {}, const RangeDone& done = [](const auto&) {}) {
   absl::Status status = from_rocksdb("cannot flush the store", rocks.db().Flush(rocksdb::FlushOptions(), family));
   // If only level 0 has files, the first pass may move them to level 1 without rewriting them.
   const bool only_level_0 =
       std::ranges::all_of(live_tables(rocks, family), [](const auto& table) { return table.level == 0; });
-  for (int pass = only_level_0 ? 2 : 1; pass > 0 && status.ok(); --pass)
-    status = compact_in_ranges(rocks, family, cancelled, throttle);
-  return status;
+  if (status.ok() && only_level_0)
+    status = compact_in_ranges(rocks, family, cancelled, throttle, from, [](const auto&) {});
+  return status.ok() ? compact_in_ranges(rocks, family, cancelled, throttle, from, done) : status;
 }
 
 // Starts a new WAL, and flushes everything that the older ones hold, so that RocksDB deletes them.
@@ -114,10 +123,18 @@ absl::Status retire_wals(const RocksDb& rocks) {
 
 }  // namespace
 
-absl::Status verify_store_files(const RocksDb& rocks, const Throttle& throttle) {
-  for (rocksdb::ColumnFamilyHandle* family : {rocks.log(), rocks.state()}) {
-    for (const rocksdb::LiveFileMetaData& table : live_tables(rocks, family)) {
+absl::Status verify_store_files(const RocksDb& rocks, const Throttle& throttle, const Resumption& resumption) {
+  using enum Progress::Stage;
+  const Progress& from = resumption.from;
+  for (const Progress::Stage stage : {VerifyLog, VerifyState}) {
+    rocksdb::ColumnFamilyHandle* family = stage == VerifyLog ? rocks.log() : rocks.state();
+    const std::vector<rocksdb::LiveFileMetaData> tables = live_tables(rocks, family);
+    for (std::size_t i = 0; i < tables.size(); ++i) {
+      const rocksdb::LiveFileMetaData& table = tables[i];
+      if (stage < from.stage || (stage == from.stage && table.largestkey < from.key)) continue;
       if (absl::Status status = verify_table(rocks, family, table); !status.ok()) return status;
+      const bool shares_key = i + 1 < tables.size() && tables[i + 1].largestkey == table.largestkey;
+      if (!shares_key) resumption.reached({stage, table.largestkey + '\0'});
       if (!throttle(table.size)) return absl::CancelledError("the check was cancelled");
     }
   }
@@ -147,9 +164,18 @@ absl::Status repair_from_memory(const RocksDb& rocks) {
   return status;
 }
 
-absl::Status purge_deleted_values(const RocksDb& rocks, std::atomic<bool>& cancelled, const Throttle& throttle) {
+// The log is small, and is purged again after a resumption, because its owner has trimmed it again.
+absl::Status purge_deleted_values(const RocksDb& rocks, std::atomic<bool>& cancelled, const Throttle& throttle,
+                                  const Resumption& resumption) {
+  using enum Progress::Stage;
+  const Progress& from = resumption.from;
+  if (from.stage < PurgeState) resumption.reached({PurgeState});
   const absl::Status status = purge_family(rocks, rocks.log(), cancelled, throttle);
-  return status.ok() ? purge_family(rocks, rocks.state(), cancelled, throttle) : status;
+  if (!status.ok() || from.stage == Purged) return status;
+  return purge_family(rocks, rocks.state(), cancelled, throttle, from.stage == PurgeState ? from.key : "",
+                      [&](const std::optional<std::string>& end) {
+                        resumption.reached(end ? Progress{PurgeState, *end} : Progress{Purged});
+                      });
 }
 
 absl::Status purge_dropped_entries(const RocksDb& rocks, std::atomic<bool>& cancelled) {

@@ -69,6 +69,36 @@ TEST_F(Maintenance, a_purge_removes_overwritten_values_and_dropped_entries_from_
   EXPECT_EQ(testing::open_store(directory)->store().get("message"), "erased");
 }
 
+TEST_F(Maintenance, a_check_and_a_purge_that_are_interrupted_after_each_step_still_end) {
+  std::atomic<bool> cancelled{false};
+  for (const char* key : {"a", "b", "c"}) {
+    put(key, secret);
+    put(key, "erased");
+    ASSERT_TRUE(node->rocks().db().Flush({}, node->rocks().state()).ok());
+  }
+  ASSERT_TRUE(purge_deleted_values(node->rocks(), cancelled, unthrottled).ok());
+  put("d", secret);
+  ASSERT_TRUE(node->rocks().db().Flush({}, node->rocks().state()).ok());
+  put("d", "erased");
+
+  Progress progress;
+  const auto resumed = [&] { return Resumption{progress, [&](const Progress& reached) { progress = reached; }}; };
+  const auto interrupt = [](std::uint64_t) { return false; };
+  int steps = 0;
+  while (!verify_store_files(node->rocks(), interrupt, resumed()).ok()) ASSERT_LT(++steps, 10);
+  EXPECT_GE(steps, 2);
+  const auto interrupt_after_state = [&](std::uint64_t) { return progress.stage != Progress::Stage::Purged; };
+  EXPECT_TRUE(absl::IsCancelled(purge_deleted_values(node->rocks(), cancelled, interrupt_after_state, resumed())));
+  put("e", "later");
+  EXPECT_TRUE(purge_deleted_values(node->rocks(), cancelled, unthrottled, resumed()).ok());
+  std::uint64_t unflushed = 0;
+  ASSERT_TRUE(
+      node->rocks().db().GetIntProperty(node->rocks().state(), "rocksdb.num-entries-active-mem-table", &unflushed));
+  EXPECT_GT(unflushed, 0U) << "the purged tables are not written again";
+  node.reset();
+  EXPECT_TRUE(files_containing(secret).empty());
+}
+
 TEST_F(Maintenance, only_a_damaged_store_is_quarantined_and_never_over_an_earlier_one) {
   const std::string id = node->format().store;
   node.reset();

@@ -109,7 +109,9 @@ groups:
           action: "One more failure may make shards unavailable. Search the node's log for 'peer', and check certificates, firewalls and disk space."
           runbook_url: docs/operating/troubleshooting.md#shards-lack-a-leader-or-a-replica
       - alert: ChasquiDiskFilling
-        expr: chasqui_disk_pressure > 0 or chasqui_disk_free_bytes / chasqui_disk_bytes < 0.1
+        expr: >-
+          chasqui_disk_pressure > 0 or chasqui_disk_free_bytes / chasqui_disk_bytes < 0.1
+          or chasqui_disk_free_inodes < chasqui_disk_inodes / 10
         for: 10m
         labels: {severity: ticket}
         annotations:

@@ -18,6 +18,7 @@ constexpr char maintenance_file[] = "MAINTENANCE";
 constexpr Duration maintenance_saved_every = seconds(120);
 constexpr Duration maintenance_watch_interval = seconds(5);
 constexpr Duration maintenance_retry_after = seconds(3'600);
+constexpr std::size_t saved_key_bytes_max = 512;  // A shortened key only repeats a little work.
 
 state::Maintenance read_maintenance(const storage::NodeStore& store) {
   state::Maintenance record;
@@ -152,6 +153,8 @@ void StoreMaintenance::run(std::function<absl::Status()> job, std::function<void
     --jobs_;
     if (absl::IsDataLoss(status)) {
       record_.set_checked_ms(0);  // so that the damage is reported again after a restart
+      record_.mutable_check()->Clear();
+      record_.mutable_purge()->Clear();
     } else if (!status.ok()) {
       retry_at_ = mono_now() + std::min(maintenance_retry_after, limit_ms(limits_.purge_interval_ms));
       logging::log(logging::Level::Warn, "store maintenance did not finish", {{"reason", std_view(status.message())}});
@@ -164,10 +167,30 @@ void StoreMaintenance::run(std::function<absl::Status()> job, std::function<void
   if (is_queued) ++jobs_;  // there are at most three jobs, so only a stopped worker refuses one
 }
 
+// `ended_ms` is the date of the last complete job. An older version may have written it, and kept an outdated progress.
+storage::Resumption StoreMaintenance::resume(state::MaintenanceProgress& progress, std::int64_t ended_ms,
+                                             std::int64_t began_ms) {
+  using Stage = storage::Progress::Stage;
+  const bool is_valid = progress.began_ms() > ended_ms && progress.began_ms() <= began_ms &&
+                        progress.stage() <= static_cast<std::uint32_t>(Stage::Purged);
+  if (!is_valid) {
+    progress.Clear();
+    progress.set_began_ms(began_ms);
+  }
+  const auto reached = [this, &progress](const storage::Progress& now) {
+    boost::asio::post(io_, [this, &progress, now] {
+      progress.set_stage(static_cast<std::uint32_t>(now.stage));
+      progress.set_key(now.key.substr(0, saved_key_bytes_max));
+      save();
+    });
+  };
+  return {{static_cast<Stage>(progress.stage()), progress.key()}, reached};
+}
+
 // Damage is reported even if it has been repaired, because the disk that caused it is still in use.
-absl::Status StoreMaintenance::verify_files() {
-  absl::Status status =
-      storage::verify_store_files(store_.rocks(), [this](std::uint64_t bytes) { return throttle_.pay(bytes); });
+absl::Status StoreMaintenance::verify_files(const storage::Resumption& resumption) {
+  absl::Status status = storage::verify_store_files(
+      store_.rocks(), [this](std::uint64_t bytes) { return throttle_.pay(bytes); }, resumption);
   if (absl::IsDataLoss(status)) log_store_damage(status, repair_and_advise(store_.rocks(), status));
   return status;
 }
@@ -175,9 +198,12 @@ absl::Status StoreMaintenance::verify_files() {
 void StoreMaintenance::check(bool is_requested) {
   const bool is_identity_intact = owner_.check_identity_files();
   const auto attachments = std::make_shared<AttachmentCheck>();
-  const auto job = [this, is_requested, attachments] {
+  // The operator who requests a check wants to know about all files as they are now.
+  const storage::Resumption resumption =
+      is_requested ? storage::Resumption() : resume(*record_.mutable_check(), record_.checked_ms(), now().wall.ms);
+  const auto job = [this, is_requested, attachments, resumption] {
     if (is_requested) *attachments = owner_.check_attachments(throttle_);
-    return verify_files();
+    return verify_files(resumption);
   };
   run(job, [this, is_requested, is_identity_intact, attachments](const absl::Status& status) {
     if (status.ok()) record_.set_checked_ms(now().wall.ms);
@@ -190,11 +216,13 @@ void StoreMaintenance::check(bool is_requested) {
 // The tables are purged even if one log could not be trimmed, so that one shard does not hold up the others.
 void StoreMaintenance::logs_trimmed(const LogsTrimmed& trimmed) {
   owner_.check_identity_files();  // a purge counts as a check
-  const auto job = [this, trimmed] {
-    absl::Status status = verify_files();
+  const storage::Resumption resumption = resume(*record_.mutable_purge(), record_.purged_ms(), purge_began_ms_);
+  const auto job = [this, trimmed, resumption] {
+    absl::Status status = verify_files(resumption);
     if (status.ok()) {
-      status = storage::purge_deleted_values(store_.rocks(), throttle_.cancelled(),
-                                             [this](std::uint64_t bytes) { return throttle_.pay(bytes); });
+      status = storage::purge_deleted_values(
+          store_.rocks(), throttle_.cancelled(), [this](std::uint64_t bytes) { return throttle_.pay(bytes); },
+          resumption);
       if (absl::IsDataLoss(status)) log_store_damage(status, repair_and_advise(store_.rocks(), status));
     }
     return !status.ok() || trimmed.is_complete
@@ -202,7 +230,11 @@ void StoreMaintenance::logs_trimmed(const LogsTrimmed& trimmed) {
                : absl::UnavailableError("the log of a shard could not be trimmed; the purge will be repeated");
   };
   run(job, [this, trimmed](const absl::Status& status) {
-    const std::int64_t began_ms = std::exchange(purge_began_ms_, 0);
+    purge_began_ms_ = 0;
+    const std::int64_t began_ms = record_.purge().began_ms();
+    // After an incomplete trim, the repetition also purges what was deleted from the tables meanwhile.
+    const bool is_purged = record_.purge().stage() == static_cast<std::uint32_t>(storage::Progress::Stage::Purged);
+    if (is_purged && !absl::IsCancelled(status)) record_.mutable_purge()->Clear();
     if (absl::IsDataLoss(status)) owner_.input(DiskChecked{.is_store_damaged = true});
     if (!status.ok()) return;
     record_.set_purged_ms(began_ms);

@@ -5,8 +5,9 @@
 //   watch  looks every five seconds whether another program has deleted or truncated a WAL, and repairs that
 //   purge  removes deleted content from logs and tables, every purge_interval_ms
 //
-// The file MAINTENANCE holds their dates and the clock record. Without it, they count from the store's creation.
-// All methods belong to the reactor's thread.
+// The file MAINTENANCE holds their dates and the clock record. Without it, they count from the store's creation. It
+// also holds the progress of a running check or purge, which therefore continues after a restart. All methods belong to
+// the reactor's thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -18,6 +19,7 @@
 #include "proto/state.pb.h"
 #include "runtime/base/io_throttle.h"
 #include "runtime/base/worker.h"
+#include "storage/maintenance.h"
 #include "storage/node_store.h"
 
 namespace chasqui {
@@ -59,7 +61,10 @@ class StoreMaintenance {
   void watch_files(Duration delay);
   // Runs `job` on the background thread, and then `done` on the reactor's.
   void run(std::function<absl::Status()> job, std::function<void(const absl::Status&)> done);
-  [[nodiscard]] absl::Status verify_files();
+  // Continues the interrupted job, or else begins one at `began_ms`. The result belongs to the background thread.
+  [[nodiscard]] storage::Resumption resume(state::MaintenanceProgress& progress, std::int64_t ended_ms,
+                                           std::int64_t began_ms);
+  [[nodiscard]] absl::Status verify_files(const storage::Resumption& resumption);
   [[nodiscard]] std::string serialize();
 
   boost::asio::io_context& io_;
