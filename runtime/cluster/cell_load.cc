@@ -58,6 +58,10 @@ CellLoads sum_cell_loads(const NodeReports& reports) {
       loads[CellId(part.cell())].messages_per_minute += part.messages_per_minute();
       loads[CellId(part.cell())].sessions += part.sessions();
     }
+    for (const peer::NodeReport::Faults::LargeShard& large : report->faults().large_shards()) {
+      std::uint64_t& largest = loads[CellId(large.cell())].shard_gigabytes;
+      largest = std::max(largest, large.gigabytes());
+    }
   }
   return loads;
 }
@@ -65,14 +69,19 @@ CellLoads sum_cell_loads(const NodeReports& reports) {
 void add_cell_warnings(const wire::Cells& cells, const CellLoads& loads, StatusWarnings& warnings) {
   for (const auto& [id, load] : loads) {
     const state::Cell* cell = cells.find(id);
-    if (cell == nullptr || cell->is_closed() || load.percent_of(*cell) < cell_filling_percent) continue;
+    if (cell == nullptr || cell->is_closed()) continue;
+    const bool is_busy = load.percent_of(*cell) >= cell_filling_percent;
+    if (!is_busy && !is_large_shard(load.shard_gigabytes)) continue;
+    const std::string extent = is_busy ? absl::StrCat("uses ", load.percent_of(*cell), " % of its planned capacity")
+                                       : absl::StrCat("has a shard of ", load.shard_gigabytes,
+                                                      " GB, where the plan allows ", planned_shard_gigabytes, " GB");
     warnings.push_back({"cell_filling",
                         absl::StrCat(id.value()),
                         {},
-                        absl::StrCat("Cell ", id.value(), " uses ", load.percent_of(*cell),
-                                     " % of its planned capacity, and still gets new accounts. Add nodes, then run "
+                        absl::StrCat("Cell ", id.value(), " ", extent,
+                                     ", and still gets new accounts. Add nodes, then run "
                                      "`chasqui cluster cell add` and `chasqui cluster cell close ",
-                                     id.value(), "`.")});
+                                     id.value(), "`.", is_busy ? "" : " Only a retention period stops the growth.")});
   }
 }
 

@@ -20,10 +20,17 @@ namespace chasqui {
 // What a shard can serve with a thread for each replica, by the planning values of docs/operating/capacity.md.
 inline constexpr std::uint64_t planned_shard_messages_per_s = 200;
 inline constexpr std::uint64_t cell_filling_percent = 50;
+// A shard cannot split, and is always copied whole. At the default rate, this size takes about an hour.
+inline constexpr std::uint64_t planned_shard_gigabytes = 200;
+
+[[nodiscard]] constexpr bool is_large_shard(std::uint64_t gigabytes) {
+  return 100 * gigabytes >= cell_filling_percent * planned_shard_gigabytes;
+}
 
 struct CellLoad {
   std::uint64_t messages_per_minute = 0;
   std::uint64_t sessions = 0;
+  std::uint64_t shard_gigabytes = 0;  // of its largest shard, if that is large
 
   [[nodiscard]] std::uint64_t percent_of(const state::Cell& cell) const {
     return 100 * messages_per_minute / (60 * planned_shard_messages_per_s * cell.shards());
@@ -51,7 +58,7 @@ class CellLoadMeter {
 
 [[nodiscard]] CellLoads sum_cell_loads(const NodeReports& reports);
 
-// Appends a warning for each open cell whose load has reached cell_filling_percent.
+// Appends a warning for each open cell whose load or largest shard has reached cell_filling_percent.
 void add_cell_warnings(const wire::Cells& cells, const CellLoads& loads, StatusWarnings& warnings);
 
 }  // namespace chasqui

@@ -59,5 +59,19 @@ TEST(CellLoad, an_open_cell_at_half_of_its_capacity_gets_a_warning) {
   EXPECT_EQ(warnings.size(), 1U);
 }
 
+TEST(CellLoad, a_quiet_cell_with_a_large_shard_gets_a_warning) {
+  peer::NodeReport report;
+  report.mutable_faults()->add_large_shards()->set_gigabytes(99);
+  const wire::Cells cells(ShardCount{2});
+  StatusWarnings warnings;
+  add_cell_warnings(cells, sum_cell_loads({{ProcessId(1), &report}}), warnings);
+  EXPECT_TRUE(warnings.empty());
+
+  report.mutable_faults()->add_large_shards()->set_gigabytes(120);
+  add_cell_warnings(cells, sum_cell_loads({{ProcessId(1), &report}}), warnings);
+  ASSERT_EQ(warnings.size(), 1U);
+  EXPECT_NE(warnings[0].message.find("Cell 0 has a shard of 120 GB"), std::string::npos) << warnings[0].message;
+}
+
 }  // namespace
 }  // namespace chasqui::cell_load_test
