@@ -57,6 +57,9 @@ struct InputLine {
     return absl::StrCat("file ", kinds[in.body.index()], " call=", in.call.value(), " user=", in.proof.user.value());
   }
   std::string operator()(const BlobHere& in) const { return absl::StrCat("blob_here ", short_hash(in.hash)); }
+  std::string operator()(const BlobsMoved& in) const {
+    return absl::StrCat("blobs_moved shard=", in.shard.value(), " blobs=", in.blobs.size());
+  }
   std::string operator()(const BlobsHere& in) const { return absl::StrCat("blobs_here shard=", in.shard.value()); }
   std::string operator()(const PasswordHashed& in) const {
     const char* results[] = {"done", "wrong", "overloaded"};

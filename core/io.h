@@ -126,6 +126,17 @@ struct BlobHere {  // answer to BlobWanted: it is here, whole and synced
 struct BlobsHere {  // all that the shard's rows named when that was asked
   ShardId shard;
 };
+// The owner has verified these objects of one shard, at most 64. There is no answer: it sees the result in the rows,
+// and repeats what is missing there.
+struct BlobsMoved {
+  struct Blob {
+    ConversationId conversation;
+    std::string hash;
+    RaftIndex stored;
+  };
+  ShardId shard;
+  std::vector<Blob> blobs;
+};
 struct PasswordHashed {  // answer to PasswordWork
   CallId call;
   enum class Result : std::uint8_t { Done, Wrong, Overloaded } result = Result::Done;
@@ -308,7 +319,7 @@ using Input =
     std::variant<Tick, SessionOpened, SessionFrame, SessionWritable, SessionClosed, HttpCall, PasswordHashed,
                  CallAbandoned, PeerFrame, PeerReachable, PeerUnreachable, LogAppended, ReadDone, StoreFlushed,
                  Pressure, Drain, StreamRowsRead, StreamRowsWritten, StreamIngested, OlderRefused, FileCall, BlobHere,
-                 BlobsHere, ReplaceStoresCall, ClusterMapKept, ChangeMapCall, RaiseLevelCall, VerifyCall,
+                 BlobsHere, BlobsMoved, ReplaceStoresCall, ClusterMapKept, ChangeMapCall, RaiseLevelCall, VerifyCall,
                  ConfirmClockCall, RepairRequested, DiskChecked, TrimLogs, ApiCall, ExternalDone, ConfirmLeadership,
                  ArchiveProgress, InspectCall, LogReadDone>;
 
@@ -371,6 +382,7 @@ struct FileAnswer {
   std::string direct_id = {};          // of a download: only this object has the file
   bool allows_direct = false;          // of an upload: all nodes accept a KeepCall::direct_id
   std::int64_t time_corrected_ms = 0;  // likewise: what to add to the deadline in that ID
+  RaftIndex moved_index = {};  // of a download: the replicas may have no copy, and this entry names the file's object
 };
 // A blob should be here: if it is not, its bytes are taken from one of these nodes. Answered once it is here, however
 // long that takes, or not at all. Said again, it is answered again.

@@ -29,6 +29,7 @@ std::string made_again(const chasqui::keys::Parsed& key) {
     case keys::Kind::Hidden: return keys::hidden(key.shard, key.user, key.conversation);
     case keys::Kind::Expiry: return keys::expiry(key.shard, key.expires_ms, key.conversation, Seq(key.number));
     case keys::Kind::Group: return keys::group(key.shard, key.conversation);
+    case keys::Kind::Floor: return keys::floor(key.shard, key.conversation);
     case keys::Kind::GroupMarks: return keys::group_marks(key.shard, key.conversation);
     case keys::Kind::Former: return keys::former(key.shard, key.conversation, key.user);
     case keys::Kind::Sender: return keys::sender(key.shard, key.conversation, key.user, DeviceId(key.number));

@@ -40,6 +40,8 @@ Job ArchiveWriter::begin_round(Layout layout, std::set<std::uint64_t> members) {
   layout_ = layout;
   if (layout == Layout::Segments) co_return absl::OkStatus();
   set_members(head_, members, lane_.now().wall);
+  // A bucket that refuses to replace the head also refuses deletions, so nothing is added until the lock is gone.
+  if (is_locked_) CHASQUI_AWAIT_JOB(put_head());
   if (!stream_ || is_stream_spent()) begin_stream();
   // A cell is listed before any bundle has its entries.
   const int cells_before = head_.cells_size();
@@ -77,7 +79,8 @@ void ArchiveWriter::open_page(std::uint64_t number) {
 
 Job ArchiveWriter::put_listing(PutObject& put) {
   Result stored = co_await lane_.perform(put);
-  failures_ = stored.status.ok() ? 0 : failures_ + 1;
+  is_locked_ = absl::IsAlreadyExists(stored.status);
+  if (!is_locked_) failures_ = stored.status.ok() ? 0 : failures_ + 1;
   co_return stored.status;
 }
 
@@ -150,7 +153,7 @@ Job ArchiveWriter::put_head() {
   head_.set_time_ms(lane_.now().wall.ms);
   written_ms_ = std::max(written_ms_, head_.time_ms());
   PutObject put{stream_->head_path(), head_.SerializeAsString()};
-  ++head_writes_;
+  if (!is_locked_) ++head_writes_;
   CHASQUI_AWAIT_JOB(put_listing(put));
   announced_watermarks_ = watermarks_;
   announced_highest_ = highest_;

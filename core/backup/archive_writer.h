@@ -73,6 +73,7 @@ class ArchiveWriter {
   std::int64_t written_ms_ = 0;
   std::uint64_t head_writes_ = 0;  // in this stream, including failed ones
   std::uint64_t failures_ = 0;     // of put_listing(), in a row
+  bool is_locked_ = false;         // A lock of the bucket has refused the last of those writes.
 };
 
 }  // namespace chasqui::backup

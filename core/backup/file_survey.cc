@@ -58,7 +58,8 @@ void mark_faulty_files(const HistoryAccess& access, const std::set<std::string>&
 }  // namespace
 
 // Files are written before what references them, so a listing after the survey shows all of them.
-Job survey_with_files(Lane& lane, const HistoryAccess& access, const Survey::Options& options, Inventory& inventory) {
+Job survey_with_files(Lane& lane, const HistoryAccess& access, const Survey::Options& options, Inventory& inventory,
+                      std::map<ShardId, std::uint64_t> counted) {
   CHASQUI_ASSERT(options.is_exhaustive && access.batch_size > 0, "only an exhaustive survey knows the extents' files");
   Survey survey(options);
   const std::set<ShardId> written_shards;
@@ -70,7 +71,13 @@ Job survey_with_files(Lane& lane, const HistoryAccess& access, const Survey::Opt
   for (const format::Damage::Item& item : inventory.damage.items()) {
     if (newest != nullptr && item.backup() == newest->id && !item.is_missing()) damaged.insert(item.path());
   }
-  const std::vector<ShardId> shards = inventory.shard_ids();
+  for (const format::Damage::Item& item : inventory.damage.items()) counted.erase(ShardId(item.shard()));
+  std::vector<ShardId> shards;
+  for (const ShardId shard : inventory.shard_ids()) {
+    const auto known = counted.find(shard);
+    if (known == counted.end()) shards.push_back(shard);
+    if (known != counted.end()) inventory.shards[shard.value()].file_objects = known->second;
+  }
   for (std::size_t first = 0; first < shards.size(); first += access.batch_size) {
     const std::size_t end = std::min(first + access.batch_size, shards.size());
     ReadObjects batch;

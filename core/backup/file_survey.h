@@ -12,7 +12,10 @@ struct HistoryAccess {
   std::size_t batch_size = 1;  // how many shards or objects one operation covers
 };
 
-Job survey_with_files(Lane& lane, const HistoryAccess& access, const Survey::Options& options, Inventory& inventory);
+// `counted` has the shards whose attachments are left out, with their number of objects. A shard that the record of
+// damage names is never left out.
+Job survey_with_files(Lane& lane, const HistoryAccess& access, const Survey::Options& options, Inventory& inventory,
+                      std::map<ShardId, std::uint64_t> counted = {});
 
 // The inventory from which the commands compute the recovery point. It reaches back as far as that takes.
 Job survey_restorable(Lane& lane, const HistoryAccess& access, Inventory& inventory);

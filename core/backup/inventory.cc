@@ -14,7 +14,7 @@ std::optional<FileRef> FileRef::of(const Row& row) {
   const std::optional<keys::Parsed> key = keys::parse(row.key);
   state::Blob blob;
   if (!key || !blob.ParseFromString(row.value)) return std::nullopt;
-  return FileRef{key->shard, blob.stored_index(), key->hash, blob.size_bytes(), blob.direct_id()};
+  return FileRef{key->shard, blob.stored_index(), key->hash, blob.size_bytes(), blob.direct_id(), blob.is_moved()};
 }
 
 std::vector<FileRef> files_of_entry(ShardId shard, RaftIndex index, const format::Segment::Entry& entry) {

@@ -31,6 +31,7 @@ struct FileRef {
   std::string hash;
   std::uint64_t size_bytes = 0;
   std::string direct_id = {};  // where the server has it, if not on its disks; a backup does not record this
+  bool is_moved = false;       // likewise; only a row knows it
   friend auto operator<=>(const FileRef&, const FileRef&) = default;
 
   [[nodiscard]] static std::optional<FileRef> of(const Row& row);

@@ -89,6 +89,10 @@ bool is_bundle_path(std::string_view path) {
   return path.starts_with("archive/") && !path.ends_with(".index");
 }
 
+std::optional<std::uint64_t> writer_of_bundle(std::string_view path) {
+  return is_bundle_path(path) ? std::optional(leading_number(path.substr(path.find('/') + 1))) : std::nullopt;
+}
+
 std::string files_folder(ShardId shard) {
   return absl::StrCat("files/", shard.value(), "/");
 }

@@ -64,6 +64,7 @@ struct SegmentName {
                                      std::uint64_t chunk);
 [[nodiscard]] std::string segments_folder(ShardId shard);
 [[nodiscard]] bool is_bundle_path(std::string_view path);
+[[nodiscard]] std::optional<std::uint64_t> writer_of_bundle(std::string_view path);  // nullopt if it is no bundle
 [[nodiscard]] std::string files_folder(ShardId shard);
 // What the names of all parts of an attachment begin with, given the name or path of one.
 [[nodiscard]] std::string file_stem(const std::string& part);

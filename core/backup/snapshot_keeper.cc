@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "core/backup/verifier.h"
+#include "core/base/levels.h"
 
 namespace chasqui::backup {
 namespace {
@@ -62,6 +63,8 @@ bool SnapshotKeeper::is_due(const Backup* newest) const {
   if (newest == nullptr) return true;
   if (!newest->is_complete) return false;
   if (broken_since_ && lane_.now().mono - *broken_since_ >= repair_delay_) return true;
+  // If snapshots take longer than their interval, no backup would be verified, and none would be pruned.
+  if (!newest->is_verified && identity_of(*newest) != attempted_backup_) return false;
   const std::int64_t age_ms = std::abs(lane_.now().wall.ms - newest->started_ms);
   return age_ms >= settings_.snapshot_interval.ns / 1'000'000 && is_coordinator();
 }
@@ -73,16 +76,66 @@ Job SnapshotKeeper::run() {
   Backup backup = backups.empty() ? Backup() : backups.back();
   if (is_due(backups.empty() ? nullptr : &backups.back())) CHASQUI_AWAIT_JOB(start(backup));
   if (backup.id != 0 && !backup.is_complete) CHASQUI_AWAIT_JOB(add_snapshots(backup));
-  if (!backup.is_complete || !is_coordinator()) co_return absl::OkStatus();
+  if (!backup.is_complete) co_return absl::OkStatus();
+  absl::Status status = co_await check_share(backup);
+  if (!is_coordinator()) co_return status;
+  absl::Status verdict = co_await coordinate(backup);
+  verdict.Update(status);
+  co_return verdict;
+}
+
+// Older versions check no share, and none of them can run from this level on.
+bool SnapshotKeeper::is_shared() const {
+  return std::ranges::any_of(round_->replicas,
+                             [](const ReplicaPosition& replica) { return replica.level >= levels::shared_checks; });
+}
+
+Job SnapshotKeeper::check_share(const Backup& backup) {
+  if (!is_shared()) co_return absl::OkStatus();
+  const std::vector<ShardId> all = shards_of(backup);
+  const std::set<ShardId> shards(all.begin(), all.end());
+  std::set<ShardId> led;
+  for (const ReplicaPosition& replica : round_->replicas) {
+    if (replica.confirmation && shards.contains(replica.shard)) led.insert(replica.shard);
+  }
+  CHASQUI_AWAIT_JOB(share_.run(backup, round_->inventory.layout, shards, led));
+  co_return absl::OkStatus();
+}
+
+// The coordinator does not wait for a shard without a leader that takes part, and never for long.
+bool SnapshotKeeper::awaits_shares(const Backup& backup, const ShareReports& reports) {
+  if (std::exchange(awaited_backup_, identity_of(backup)) != identity_of(backup))
+    awaited_until_ = lane_.now().mono + Duration{settings_.snapshot_interval.ns / 2};
+  const auto is_awaited = [&](ShardId shard) {
+    const auto replica = std::ranges::find(round_->replicas, shard, &ReplicaPosition::shard);
+    const bool is_own = replica != round_->replicas.end() && replica->confirmation;
+    return !is_reported(reports, shard) && (is_own || is_led_by_other_writer(shard));
+  };
+  return lane_.now().mono < awaited_until_ && std::ranges::any_of(shards_of(backup), is_awaited);
+}
+
+Job SnapshotKeeper::coordinate(Backup backup) {
   // Another process's finding is checked before it leads to a whole new backup.
   const std::string record = round_->inventory.damage.SerializeAsString();
   const bool has_new_finding = !record.empty() && record != checked_record_;
   // A verification may have met a hole that another node has filled since, or its marker may be lost.
   const bool needs_retry = !backup.is_verified && !broken_since_ && lane_.now().mono >= retry_at_;
-  if (has_new_finding || needs_retry || identity_of(backup) != checked_backup_ || lane_.now().mono >= verify_at_)
-    CHASQUI_AWAIT_JOB(verify_and_prune(backup));
+  if (has_new_finding || needs_retry || identity_of(backup) != checked_backup_ || lane_.now().mono >= verify_at_) {
+    ShareReports reports;
+    if (is_shared()) CHASQUI_AWAIT_JOB(read_share_reports(lane_, backup, reports));
+    const bool is_first = !backup.is_verified && identity_of(backup) != attempted_backup_;
+    if (is_shared() && is_first && !has_new_finding && awaits_shares(backup, reports)) co_return absl::OkStatus();
+    // A node reports once in each interval. A slow first check counts however long ago it began.
+    std::int64_t since_ms = is_first ? 0 : lane_.now().wall.ms - 2 * settings_.verify_interval.ns / 1'000'000;
+    if (has_lost_file_) since_ms = INT64_MAX;
+    attempted_backup_ = identity_of(backup);
+    CHASQUI_AWAIT_JOB(verify_and_prune(backup, intact_shares(reports, since_ms)));
+  }
   CHASQUI_AWAIT_JOB(files_.update(lane_));
-  if (files_.take_loss()) verify_at_ = lane_.now().mono;
+  if (files_.take_loss()) {
+    verify_at_ = lane_.now().mono;
+    has_lost_file_ = true;
+  }
   co_return absl::OkStatus();
 }
 
@@ -196,14 +249,19 @@ Job SnapshotKeeper::complete(Backup& backup) {
   co_return absl::OkStatus();
 }
 
-Job SnapshotKeeper::verify_and_prune(Backup backup) {
+Job SnapshotKeeper::verify_and_prune(Backup backup, Verifier::Skipped skipped) {
   CHASQUI_ASSERT(backup.is_complete, "only a complete backup is verified");
   // Files were read back when they were uploaded, so only their presence is checked here.
-  Verifier verifier(
-      lane_, {{round_->inventory.layout, settings_.file_name}, backup.id, !backup.is_verified, false, intact_objects_});
+  Verifier verifier(lane_, {{round_->inventory.layout, settings_.file_name},
+                            backup.id,
+                            !backup.is_verified,
+                            false,
+                            intact_objects_,
+                            std::move(skipped)});
   CHASQUI_AWAIT_JOB(verifier.run());
   const Findings& found = verifier.findings();
   intact_objects_ = verifier.intact_objects();
+  has_lost_file_ = false;
   checked_record_ = found.record.SerializeAsString();
   files_.set_object_count(found.file_objects);
   absl::Status verdict;
@@ -225,6 +283,7 @@ Job SnapshotKeeper::verify_and_prune(Backup backup) {
     Result pruned = co_await lane_.perform(prune);
     if (!pruned.status.ok() && !absl::IsDataLoss(pruned.status)) co_return pruned.status;
     verdict = pruned.status;  // the oldest backup to keep is damaged; a later one takes its place
+    CHASQUI_AWAIT_JOB(remove_older_share_reports(lane_, backup.id));
   }
   const bool has_failed_again = !found.fatal.empty() && identity_of(backup) == checked_backup_;
   retry_delay_ = has_failed_again ? std::min(Duration{2 * retry_delay_.ns}, settings_.verify_interval) : intervals(2);
@@ -245,6 +304,7 @@ void SnapshotKeeper::check_invariants() const {
   CHASQUI_ASSERT(!broken_since_ || round_->inventory.backups.back().is_complete,
                  "a backup in progress is not replaced");
   files_.check_invariants();
+  share_.check_invariants();
 }
 
 }  // namespace chasqui::backup

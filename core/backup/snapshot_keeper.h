@@ -1,7 +1,8 @@
 // Decides when a backup starts, which snapshots this process adds to it, and when it is verified and pruned.
 //
 // Any node starts the first backup, and one that replaces a gap or a lost object. One node, the coordinator, starts the
-// periodic backups, verifies and prunes. Two nodes may briefly both act as the coordinator, which only repeats work.
+// periodic backups, verifies what the nodes' shares leave open (shares.h), and prunes. Two nodes may briefly both act
+// as the coordinator, which only repeats work.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +17,7 @@
 #include "core/backup/operations.h"
 #include "core/backup/recovery_point.h"
 #include "core/backup/settings.h"
+#include "core/backup/shares.h"
 
 namespace chasqui::backup {
 
@@ -49,7 +51,11 @@ class SnapshotKeeper {
   Job start(Backup& backup);
   Job add_snapshots(Backup& backup);
   Job complete(Backup& backup);
-  Job verify_and_prune(Backup backup);
+  [[nodiscard]] bool is_shared() const;
+  Job check_share(const Backup& backup);
+  [[nodiscard]] bool awaits_shares(const Backup& backup, const ShareReports& reports);
+  Job coordinate(Backup backup);
+  Job verify_and_prune(Backup backup, Verifier::Skipped skipped);
 
   const Settings& settings_;
   Lane& lane_;
@@ -59,6 +65,10 @@ class SnapshotKeeper {
   Duration repair_delay_;                 // it doubles while replacements do not help
   // The ID and start of the last backup whose verification has ended, with either result. A new archive reuses the IDs.
   std::pair<std::uint64_t, std::int64_t> checked_backup_;
+  std::pair<std::uint64_t, std::int64_t> attempted_backup_;  // likewise, if it has only begun
+  std::pair<std::uint64_t, std::int64_t> awaited_backup_;    // likewise, if it waits for the nodes' shares
+  MonoTime awaited_until_;
+  bool has_lost_file_ = false;  // The reports may be older than that loss.
   MonoTime verify_at_;
   MonoTime retry_at_;  // if that backup is still not verified
   Duration retry_delay_;
@@ -66,6 +76,7 @@ class SnapshotKeeper {
   std::set<std::string> intact_objects_;  // the archive objects that it has found intact
   std::string file_error_;
   FileWatch files_{settings_};
+  ShareCheck share_{settings_, lane_};
 };
 
 }  // namespace chasqui::backup

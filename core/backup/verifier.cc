@@ -48,7 +48,7 @@ Job Verifier::run() {
 Job Verifier::run_pass() {
   const std::string record_before = inventory_.damage.SerializeAsString();
   const Survey::Options scope{.is_exhaustive = true, .oldest_backup = options_.backup, .ignores_recorded_damage = true};
-  CHASQUI_AWAIT_JOB(survey_with_files(lane_, options_.access, scope, inventory_));
+  CHASQUI_AWAIT_JOB(survey_with_files(lane_, options_.access, scope, inventory_, options_.skipped.file_objects));
   if (inventory_.damage.SerializeAsString() != record_before) {  // a new finding may be newer than our reading
     for (const format::Damage::Item& item : inventory_.damage.items()) {
       intact_objects_.erase(item.archive_path());
@@ -72,12 +72,12 @@ Job Verifier::run_pass() {
 Job Verifier::read_snapshots() {
   std::set<ShardId> suspects;
   for (const format::Damage::Item& item : inventory_.damage.items()) {
-    if (item.backup() == options_.backup) suspects.emplace(item.shard());
+    if (item.backup() == options_.backup && !options_.only_writer) suspects.emplace(item.shard());
   }
   std::vector<ShardId> shards = inventory_.shard_ids();
   std::erase_if(shards, [&](ShardId shard) {
     return snapshot(shard).fault || snapshot(shard).is_empty || intact_snapshots_.contains(shard) ||
-           !(options_.reads_rows || suspects.contains(shard));
+           !((options_.reads_rows && !options_.skipped.snapshots.contains(shard)) || suspects.contains(shard));
   });
   for (std::size_t done = 0; done < shards.size();) {
     ReadObjects batch;
@@ -102,6 +102,7 @@ std::map<std::string, Verifier::Parts> Verifier::unread_objects(const std::set<s
     for (std::vector<Extent>* extents : {&shard.extents, &shard.early_extents}) {
       for (Extent& extent : *extents) {
         if (extent.is_gap || extent.last <= floor(id)) continue;
+        if (is_skipped(extent.path) && (options_.only_writer || !suspects.contains(extent.path))) continue;
         if (options_.intact_objects.contains(extent.path) && !suspects.contains(extent.path))
           intact_objects_.insert(extent.path);
         if (!intact_objects_.contains(extent.path)) objects[extent.path].emplace_back(id, &extent);
@@ -109,6 +110,11 @@ std::map<std::string, Verifier::Parts> Verifier::unread_objects(const std::set<s
     }
   }
   return objects;
+}
+
+bool Verifier::is_skipped(const std::string& path) const {
+  const std::optional<std::uint64_t> writer = writer_of_bundle(path);
+  return options_.only_writer ? writer != options_.only_writer : writer && options_.skipped.writers.contains(*writer);
 }
 
 Job Verifier::read_archive() {
@@ -136,6 +142,7 @@ Job Verifier::read_archive() {
         is_intact = is_intact && !extent.fault;
       }
       if (is_intact) intact_objects_.insert(object->first);
+      found_.has_faulty_object = found_.has_faulty_object || !is_intact;
       ++object;
     }
   }
@@ -159,6 +166,14 @@ Job Verifier::read_files(const std::vector<FileRef>& files, std::uint64_t index_
     }
   }
   co_return absl::OkStatus();
+}
+
+std::optional<std::uint64_t> Verifier::intact_file_objects(ShardId id) const {
+  if (!found_.has_backup || !inventory_.cells.contains(id)) return std::nullopt;
+  const ShardInventory& shard = inventory_.shards.at(id.value());
+  const auto is_faulty = [](const Extent& extent) { return extent.fault.has_value(); };
+  if (shard.snapshots.front().fault || std::ranges::any_of(shard.extents, is_faulty)) return std::nullopt;
+  return shard.file_objects;
 }
 
 void Verifier::summarize(ShardId id) {

@@ -237,6 +237,7 @@ constexpr std::uint64_t preview_bytes_max = 32 * 1'024;  // of all files of a me
 constexpr std::uint64_t name_points_max = 64;            // code points of the name that a user shows
 constexpr std::uint64_t picture_bytes_max = 32 * 1'024;  // of the picture that a user shows
 constexpr std::uint64_t timer_s_max = 366 * 86'400;      // of a conversation whose messages disappear
+constexpr std::uint64_t floor_links_kept = 9;            // one more than a device remembers (core/client/chain_trail.h)
 constexpr std::uint64_t expiries_per_command_max = 64;   // each with the edits of its message: an apply stays short
 constexpr std::uint64_t hidden_ranges_max = 256;         // of a user, in one conversation: "delete for me"
 constexpr std::uint64_t watched_max = 64;                // users that one session watches

@@ -80,6 +80,10 @@ std::string header(ShardId shard, const ConversationId& conversation) {
 std::string event(ShardId shard, const ConversationId& conversation, Seq seq) {
   return of_conversation(shard, conversation, 'e', big_endian<8>(seq.value()));
 }
+std::string floor(ShardId shard, const ConversationId& conversation) {
+  return of_conversation(shard, conversation, 'b');
+}
+
 std::string group(ShardId shard, const ConversationId& conversation) {
   return of_conversation(shard, conversation, 'g');
 }
@@ -218,6 +222,10 @@ std::optional<Parsed> parse_part(Parsed parsed, char part, std::string_view rest
     if (!rest.empty()) return std::nullopt;
     parsed.kind = part == 'h' ? Kind::Header : part == 'g' ? Kind::Group : Kind::GroupMarks;
     return parsed;
+  }
+  if (part == 'b') {
+    parsed.kind = Kind::Floor;
+    return rest.empty() ? std::optional(parsed) : std::nullopt;
   }
   if (part == 'e') {
     if (rest.size() != 8) return std::nullopt;

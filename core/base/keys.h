@@ -17,6 +17,7 @@ namespace chasqui::keys {
 
 [[nodiscard]] std::string header(ShardId shard, const ConversationId& conversation);          // C conv h
 [[nodiscard]] std::string event(ShardId shard, const ConversationId& conversation, Seq seq);  // C conv e seq
+[[nodiscard]] std::string floor(ShardId shard, const ConversationId& conversation);           // C conv b
 [[nodiscard]] std::string group(ShardId shard, const ConversationId& conversation);           // C conv g
 [[nodiscard]] std::string group_marks(ShardId shard, const ConversationId& conversation);     // C conv w
 // C conv n user: of a group, what is unread for a member.
@@ -88,13 +89,14 @@ enum class Kind : std::uint8_t {
   ClusterMap,
   Revocations,
   Record,
-  Settings
+  Settings,
+  Floor
 };
 
 struct Parsed {
   Kind kind{};
   ShardId shard;
-  ConversationId conversation;  // Header, Event, Index, Parked, Hidden, Expiry, Blob, UnnamedBlob, and of groups
+  ConversationId conversation;  // Header, Floor, Event, Index, Parked, Hidden, Expiry, Blob, UnnamedBlob, and of groups
   // Account, Picture, Device, Index, Version, Parked, Hidden, Former, Sender, MemberCounts, Gate, Revocations, Settings
   UserId user;
   // Event, Expiry: seq; Device, Sender: device; Version: version; Feed: Raft index; Parked: destination; Gate: other

@@ -54,7 +54,7 @@ Made any_key() {
                                 Kind::Handle, Kind::Feed, Kind::Numbers, Kind::Ingested, Kind::Parked, Kind::Hidden,
                                 Kind::Expiry, Kind::Group, Kind::GroupMarks, Kind::Former, Kind::Sender, Kind::Gate,
                                 Kind::MemberCounts, Kind::Blob, Kind::UnnamedBlob, Kind::Picture, Kind::ClusterMap,
-                                Kind::Revocations, Kind::Record, Kind::Settings);
+                                Kind::Revocations, Kind::Record, Kind::Settings, Kind::Floor);
   switch (made.kind) {
     case Kind::Header:
       made.conversation = any_conversation();
@@ -143,6 +143,10 @@ Made any_key() {
     case Kind::Group:
       made.conversation = any_conversation();
       made.key = group(made.shard, made.conversation);
+      break;
+    case Kind::Floor:
+      made.conversation = any_conversation();
+      made.key = floor(made.shard, made.conversation);
       break;
     case Kind::GroupMarks:
       made.conversation = any_conversation();

@@ -87,6 +87,9 @@ constexpr std::uint32_t staged_intents = 18;    // a store can be in the middle 
 constexpr std::uint32_t retained_logs = 18;     // the log on disk is kept for an absent replica
 constexpr std::uint32_t tunnels = 18;           // nodes without a link exchange requests through other nodes
 constexpr std::uint32_t search = 18;            // leaders search the messages of a conversation
+constexpr std::uint32_t floors = 18;            // retention deletes the rows of the events that it has erased
+constexpr std::uint32_t moved_blobs = 18;       // a row records that its file has moved to the object store
+constexpr std::uint32_t shared_checks = 18;     // each node verifies its share of the backup
 constexpr std::uint32_t newest = 18;            // that this program applies
 
 }  // namespace chasqui::levels

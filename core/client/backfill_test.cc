@@ -48,7 +48,7 @@ class Backfilling : public ::testing::Test {
     (void)journal.take();
     journal.persisted(journal.last());
     std::vector<Received> received;
-    if (inbox.on_persisted(received)) backfill.wake();
+    if (!inbox.on_persisted(received).empty()) backfill.wake();
     for (const Received& one : received) acks.on_taken(one.conversation, Seq(one.event.seq()), now);
   }
   // The conversation gets its last 8 events.

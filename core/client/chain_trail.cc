@@ -91,7 +91,10 @@ std::optional<Seq> ForkSearch::on_page(const ChainTrail& trail, const HistoryPag
     below_ = seq;
   }
   if (below_ < asked_below && below_ > Seq(1)) return std::nullopt;
-  return has_diverged_ ? Seq() : std::min({position_, Seq(page.head()), recorded.value_or(position_)});
+  if (!has_diverged_) return std::min({position_, Seq(page.head()), recorded.value_or(position_)});
+  // The server could not send the events below its floor again, so the device keeps its copies of them.
+  const std::uint64_t lowest_seen = std::min(below_.value(), page.floor());
+  return std::min(Seq(lowest_seen == 0 ? 0 : lowest_seen - 1), recorded.value_or(position_));
 }
 
 }  // namespace chasqui::client

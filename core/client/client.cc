@@ -132,7 +132,10 @@ MonoTime ClientImpl::next_deadline() const {
 
 void ClientImpl::take_what_is_safe(MonoTime now, Outputs& out) {
   std::vector<Received> taken;
-  if (inbox_.on_persisted(taken)) backfill_.wake();
+  for (const ConversationId& conversation : inbox_.on_persisted(taken)) {
+    backfill_.wake();
+    progress(conversation);  // Retention may have deleted the event that the index announced.
+  }
   for (Received& received : taken) {
     const ConversationId conversation = received.conversation;
     const Seq seq(received.event.seq());
@@ -217,6 +220,7 @@ std::uint64_t ClientImpl::history(Now now, const ConversationId& conversation, S
   history.set_after_seq(after.value());
   history.set_limit(limit);
   history.set_newest(newest);
+  history.set_sparse(true);
   return ask(now, Asked::History, conversation, std::move(asked), out);
 }
 

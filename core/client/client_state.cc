@@ -229,6 +229,7 @@ void ClientImpl::request_history(MonoTime now, Asked asked, const Fetch& fetch) 
   history.set_after_seq(fetch.after.value());
   history.set_limit(fetch.limit);
   history.set_newest(fetch.newest);
+  history.set_sparse(!fetch.compares_links && config_.sparse_history);
 }
 
 }  // namespace chasqui::client

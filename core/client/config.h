@@ -32,6 +32,9 @@ struct Config {
   // If it is not 0, a conversation that is further behind gets its newest events first: at most so many, and a 16th
   // as many on a device with hundreds of conversations. The owner must then handle Outputs::skips and ::backfills.
   std::uint32_t recent_events = 0;
+  // If false, the inbox fetches a placeholder for each event that retention has deleted, as before version 0.4.0.
+  // The simulator tests the server's support of those versions with it. It requires `recent_events` to be 0.
+  bool sparse_history = true;
 };
 
 }  // namespace chasqui::client

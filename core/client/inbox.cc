@@ -139,8 +139,8 @@ void Inbox::forget(Lane& lane, Seq seq) {
   lane.above_gap.erase(it);
 }
 
-bool Inbox::on_persisted(std::vector<Received>& out) {
-  bool has_passed = false;
+std::vector<ConversationId> Inbox::on_persisted(std::vector<Received>& out) {
+  std::vector<ConversationId> passed;
   while (!unsynced_.empty() && journal_.is_safe(unsynced_.front().record)) {
     const Unsynced& next = unsynced_.front();
     Lane& lane = lanes_[next.conversation];
@@ -153,10 +153,10 @@ bool Inbox::on_persisted(std::vector<Received>& out) {
     }
     lane.taken = next.seq;
     unsynced_bytes_ -= next.bytes;
-    has_passed = has_passed || next.is_hidden;
+    if (next.is_hidden) passed.push_back(next.conversation);
     unsynced_.pop_front();
   }
-  return has_passed;
+  return passed;
 }
 
 void Inbox::mark_shown(const ConversationId& conversation, Seq seq) {

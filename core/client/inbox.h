@@ -42,7 +42,8 @@ struct Fetch {
   ConversationId conversation;
   Seq after;
   std::uint32_t limit = 0;
-  bool newest = false;  // the events below `after` instead
+  bool newest = false;          // the events below `after` instead
+  bool compares_links = false;  // It needs the anchors at the conversation's floor (client.proto, History.sparse).
 };
 
 class Inbox {
@@ -82,8 +83,9 @@ class Inbox {
   void on_connected();
   void on_connection_lost();
 
-  // Everything that has become safe is taken, and handed to the application. Returns true if a range was passed over.
-  bool on_persisted(std::vector<Received>& out);
+  // Everything that has become safe is taken, and handed to the application. Returns the conversations in which
+  // a range was passed over.
+  std::vector<ConversationId> on_persisted(std::vector<Received>& out);
   void mark_shown(const ConversationId& conversation, Seq seq);
 
   // What a deletion erases, or whose time is over by the server's clock, goes from what is kept here at once, and from

@@ -54,7 +54,7 @@ std::optional<Fetch> Inbox::next_fetch(MonoTime now) {
     lane.head_since_fetch = Seq();
     ++fetching_;
     if (const auto search = verifying_.find(conversation); search != verifying_.end()) {
-      return Fetch{conversation, search->second.below(), search->second.limit(), true};
+      return Fetch{conversation, search->second.below(), search->second.limit(), true, true};
     }
     if (const std::optional<Fetch> skipping = skipping_fetch(conversation, lane)) return skipping;
     return Fetch{conversation, lane.journaled, static_cast<std::uint32_t>(limit)};
@@ -110,11 +110,12 @@ absl::Status Inbox::on_page(const ConversationId& conversation, const HistoryPag
   return absl::OkStatus();
 }
 
-// Of a group, what this user was no member at: it never comes, and is passed over where it is next.
+// Passes over events that never come: those of a group while this user was no member, and those below the floor.
 absl::Status Inbox::pass_hidden(const ConversationId& conversation, Lane& lane, const HistoryPage& page, int& at) {
   for (; at < page.hidden_size() && page.hidden(at).from() <= lane.journaled.value() + 1; ++at) {
     const SeqRange& range = page.hidden(at);
-    if (!conversation.is_group() || range.from() == 0 || range.to() < range.from() || range.to() > page.head()) {
+    const bool may_hide = conversation.is_group() || range.to() <= page.floor();
+    if (!may_hide || range.from() == 0 || range.to() < range.from() || range.to() > page.head()) {
       return absl::InvalidArgumentError(absl::StrCat("a history page of conversation ", conversation.hex(),
                                                      " has the invalid hidden range ", range.from(), " to ", range.to(),
                                                      " with head ", page.head()));

@@ -14,7 +14,7 @@ std::optional<Fetch> Inbox::probe(std::int64_t after_ms) {
     return std::nullopt;
   if (newest->second.trail.time_ms() <= after_ms) return std::nullopt;
   probed_ = newest->second.trail.last();
-  return Fetch{newest->first, probed_.next(), 1, true};
+  return Fetch{newest->first, probed_.next(), 1, true, true};
 }
 
 void Inbox::on_probe(const ConversationId& conversation, const HistoryPage& page) {

@@ -20,14 +20,23 @@ struct LeaseName {
   [[nodiscard]] std::string text() const { return absl::StrCat(term, "-", seat, "-", time_ms, "-", length_ms); }
 };
 
-std::vector<LeaseName> parse_leases(const std::vector<std::string>& names) {
+constexpr std::int64_t renewals_per_name = 500;
+
+// The time and the length are those of the last renewal.
+std::vector<LeaseName> parse_leases(const BucketClaim::Found& found) {
   std::vector<LeaseName> leases;
-  for (const std::string& name : names) {
+  for (const std::string& name : found.leases) {
     const std::vector<std::string> parts = absl::StrSplit(name, '-');
     LeaseName lease;
     if (parts.size() == 4 && absl::SimpleAtoi(parts[0], &lease.term) && absl::SimpleAtoi(parts[1], &lease.seat) &&
         absl::SimpleAtoi(parts[2], &lease.time_ms) && absl::SimpleAtoi(parts[3], &lease.length_ms)) {
-      leases.push_back(lease);
+      const auto content = found.renewals.find(name);
+      const std::string renewal = content == found.renewals.end() ? "" : content->second;
+      const std::vector<std::string> last = absl::StrSplit(renewal, '-');
+      LeaseName renewed = lease;
+      const bool is_renewed = last.size() == 2 && absl::SimpleAtoi(last[0], &renewed.time_ms) &&
+                              absl::SimpleAtoi(last[1], &renewed.length_ms);
+      leases.push_back(is_renewed ? renewed : lease);
     }
   }
   std::ranges::stable_sort(leases, {}, &LeaseName::time_ms);
@@ -54,7 +63,7 @@ BucketClaim::Decision BucketClaim::decide(Now now, const Identity& own, const Fo
     watch_ = {};
   }
 
-  const std::vector<LeaseName> leases = parse_leases(found.leases);
+  const std::vector<LeaseName> leases = parse_leases(found);
   const auto own_lease = std::ranges::find(leases, settings_.seat.current, &LeaseName::seat);
   if (!term_ && own_lease != leases.end()) term_ = own_lease->term;
   std::optional<Lease> foreign;
@@ -80,9 +89,18 @@ BucketClaim::Decision BucketClaim::decide(Now now, const Identity& own, const Fo
   for (const LeaseName& lease : leases) {  // The clock may have been set back since an earlier run wrote these.
     if (lease.seat == settings_.seat.current) written_ms_ = std::max(written_ms_, lease.time_ms);
   }
-  const LeaseName renewed{*term_, settings_.seat.current, now.wall.ms,
-                          static_cast<std::uint32_t>(lease_length(settings_.period).ns / 1'000'000)};
-  Decision decision{absl::OkStatus(), next_claim(own, storage, random), renewed.text(), found.leases};
+  const std::int64_t length_ms = lease_length(settings_.period).ns / 1'000'000;
+  const std::int64_t reused_ms = renewals_per_name * settings_.period.ns / 1'000'000;
+  if (name_.empty() || renewals_ == renewals_per_name || now.wall.ms < named_ms_ ||
+      now.wall.ms > named_ms_ + reused_ms) {
+    name_ = LeaseName{*term_, settings_.seat.current, now.wall.ms, static_cast<std::uint32_t>(reused_ms + length_ms)}
+                .text();
+    named_ms_ = now.wall.ms;
+    renewals_ = 0;
+  }
+  ++renewals_;
+  Decision decision{absl::OkStatus(), next_claim(own, storage, random), name_, found.leases,
+                    absl::StrCat(now.wall.ms, "-", length_ms)};
   std::erase(decision.removed_leases, decision.lease);
   if (decision.claim || own_lease == leases.end()) {
     decision.permit = absl::AbortedError("the object store does not show this node's claim yet");

@@ -161,6 +161,7 @@ class BucketClaims : public ::testing::Test {
     if (decision.claim) found.claim = decision.claim;
     if (!decision.lease.empty() && std::ranges::count(found.leases, decision.lease) == 0)
       found.leases.push_back(decision.lease);
+    if (!decision.lease.empty()) found.renewals[decision.lease] = decision.renewal;
     for (const std::string& name : decision.removed_leases) std::erase(found.leases, name);
   }
   absl::StatusCode check(BucketClaim& server, std::int64_t clock_ahead_ms = 0) {
@@ -208,6 +209,21 @@ TEST_F(BucketClaims, a_copy_stays_refused_until_the_operator_deletes_the_claim) 
   EXPECT_EQ(check(copy), refused);
   found.claim.reset();
   EXPECT_EQ(check(copy), permitted);
+}
+
+TEST_F(BucketClaims, a_day_of_renewals_uses_few_names_and_each_name_covers_its_renewals) {
+  std::set<std::string> names;
+  for (int renewal = 0; renewal < 4'320; ++renewal, pass(20)) {
+    ASSERT_EQ(check(original), permitted);
+    ASSERT_EQ(found.leases.size(), 1U);
+    names.insert(found.leases.front());
+    BucketClaim reads_only_names = start(2);
+    ASSERT_EQ(reads_only_names.decide(now, own, {found.claim, true, found.leases}, 1).permit.code(), waits);
+  }
+  EXPECT_EQ(names.size(), 9U);
+  original.lease_write_failed();
+  EXPECT_EQ(check(original), permitted);
+  EXPECT_FALSE(names.contains(found.leases.front()));
 }
 
 TEST_F(BucketClaims, a_reboot_after_a_clean_stop_does_not_wait) {

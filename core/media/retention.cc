@@ -23,6 +23,15 @@ std::vector<Object> overdue(MonoTime now, Duration kept, const std::set<Object>&
 
 }  // namespace
 
+std::optional<Reference> Reference::of(const Row& row) {
+  const std::optional<keys::Parsed> key = keys::parse(row.key);
+  state::Blob blob;
+  if (!key || !blob.ParseFromString(row.value)) return std::nullopt;
+  return Reference{key->hash,         RaftIndex(blob.stored_index()),
+                   blob.size_bytes(), blob.direct_id(),
+                   blob.is_moved(),   key->conversation};
+}
+
 std::optional<state::Shard> scan_references(ShardId shard, const ReadRows& read,
                                             const std::function<void(const Reference&)>& visit) {
   const std::optional<RangeResult> head = read(RangeRead::row(keys::numbers(shard)));
@@ -35,11 +44,10 @@ std::optional<state::Shard> scan_references(ShardId shard, const ReadRows& read,
     const std::optional<RangeResult> page = read(range);
     if (!page) return std::nullopt;
     for (const Row& row : page->rows) {
-      const std::optional<keys::Parsed> key = keys::parse(row.key);
-      state::Blob blob;
-      if (!key || !blob.ParseFromString(row.value)) return std::nullopt;
+      const std::optional<Reference> reference = Reference::of(row);
+      if (!reference) return std::nullopt;
       wire::count_row(row.key, xxh3_64(row.value), 1, found);
-      visit({key->hash, RaftIndex(blob.stored_index()), blob.size_bytes(), blob.direct_id()});
+      visit(*reference);
     }
     if (!page->more || page->rows.empty()) break;
     range.begin = page->rows.back().key + '\0';

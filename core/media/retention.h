@@ -4,6 +4,7 @@
 // them with the shard's checksum. If the scan cannot be verified, nothing is deleted.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <optional>
@@ -32,7 +33,19 @@ struct Reference {
   RaftIndex stored;  // the entry that created the row; 0 if an early version did not record it
   std::uint64_t size_bytes = 0;
   std::string direct_id = {};  // if set, the row needs that object instead, and no local file
+  bool is_moved = false;       // The shard has recorded that the row's object is verified.
+  ConversationId conversation = {};
+
+  [[nodiscard]] static std::optional<Reference> of(const Row& row);  // nullopt if the row is damaged
+  [[nodiscard]] bool needs_local_file() const { return direct_id.empty() && !is_moved; }
 };
+
+// Whether a process may give up its copy of a file, or its record of the file's objects, because the object store has
+// the file. `rows` are all of the process's references to the file, except those of direct uploads.
+template <class Rows>
+[[nodiscard]] bool has_all_moved(const Rows& rows) {
+  return !rows.empty() && std::ranges::all_of(rows, [](const auto& row) { return row.is_moved; });
+}
 
 // Visits all file references of a shard. Returns the shard's numbers (empty if the store has no replica), or nullopt
 // if the scan may have missed a reference.

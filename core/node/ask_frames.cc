@@ -71,6 +71,7 @@ void encode_outcome(Outcome what, peer::Answer& answer) {
   } else if (const auto* granted = std::get_if<FileGranted>(&what)) {
     answer.set_file_bytes(granted->size_bytes);
     answer.set_direct_id(granted->direct_id);
+    answer.set_moved_index(granted->moved_index.value());
     answer.set_time_corrected_ms(granted->time_corrected_ms);
   }
 }
@@ -95,7 +96,8 @@ std::optional<Outcome> decode_outcome(const peer::Answer& answer) {
     case peer::Answer::kDone: return CommandTaken{};
     case peer::Answer::kIsDevice: return DeviceProven{UserId(answer.confined_to())};
     case peer::Answer::kFileBytes:
-      return FileGranted{answer.file_bytes(), answer.direct_id(), answer.time_corrected_ms()};
+      return FileGranted{answer.file_bytes(), answer.direct_id(), answer.time_corrected_ms(),
+                         RaftIndex(answer.moved_index())};
     case peer::Answer::kAcked:
     case peer::Answer::OUTCOME_NOT_SET: return std::nullopt;
   }

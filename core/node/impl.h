@@ -128,6 +128,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader, private Tun
   void input(Now now, FileCall& in, Outputs& out);
   void input(Now now, BlobHere& in, Outputs& out);
   void input(Now now, BlobsHere& in, Outputs& out);
+  void input(Now now, BlobsMoved& in, Outputs& out);
   void input(Now now, ReplaceStoresCall& in, Outputs& out);
   void input(Now now, ChangeMapCall& in, Outputs& out);
   void input(Now now, RaiseLevelCall& in, Outputs& out);

@@ -334,6 +334,9 @@ void Node::Impl::input(Now now, FileCall& in, Outputs& out) {
 void Node::Impl::input(Now now, BlobHere& in, Outputs& out) {
   files_.here(now, in.hash, out);
 }
+void Node::Impl::input(Now now, BlobsMoved& in, Outputs& out) {
+  files_.moved(now, in, out);
+}
 void Node::Impl::input(Now, BlobsHere& in, Outputs&) {
   files_.all_here(in.shard);
 }

@@ -68,6 +68,7 @@ struct FileGranted {
   std::uint64_t size_bytes = 0;        // of a download
   std::string direct_id = {};          // likewise
   std::int64_t time_corrected_ms = 0;  // of an upload: see state.Shard
+  RaftIndex moved_index = {};          // of a download: see FileAnswer
 };
 using Outcome =
     std::variant<client::ServerFrame, gateway::Refusal, Moved, SessionRegistered, HandleOwner, Credential,

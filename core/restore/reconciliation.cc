@@ -45,8 +45,9 @@ void Reconciliation::mark_restore_points() {
       editor_.remove(row.key);
     if (key.kind != Blob || plan_.keeps_direct_objects) return;
     auto blob = State::decode<state::Blob>(row.value);
-    if (blob.direct_id().empty()) return;
+    if (blob.direct_id().empty() && !blob.is_moved()) return;
     blob.clear_direct_id();
+    blob.clear_is_moved();
     editor_.put(row.key, std::move(blob));
   });
   forget_lost_files(editor_, plan_);

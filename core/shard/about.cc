@@ -89,6 +89,11 @@ std::optional<std::uint32_t> refuse_about(const ShardView& view, const Conversat
   if (command.about_kind() > About::VOTE && !is_call_step) return client::UNIMPLEMENTED;
   const auto kind = static_cast<About::Kind>(command.about_kind());
   if (command.about_seq() != 0) target = view.event(conversation, Seq(command.about_seq()));
+  if (!target && command.about_seq() != 0 && command.about_seq() <= header.floor_seq()) {
+    CHASQUI_MARK("about_below_floor");
+    const bool needs_no_target = kind == About::REPLY || is_call_step;
+    return needs_no_target ? std::nullopt : std::optional<std::uint32_t>(client::FAILED_PRECONDITION);
+  }
   const bool is_shown = target && (!target->withheld() || target->sender() == command.sender());
   if (!is_shown || !is_message_event(*target)) {
     CHASQUI_MARK("about_nothing_there");

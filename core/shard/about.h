@@ -18,7 +18,7 @@ namespace chasqui::shard {
 // Why that command may not be stored, a client::Code: NOT_FOUND: there is no such message. PERMISSION_DENIED: it is
 // another's. FAILED_PRECONDITION: erased, too old, edited too often, no poll, pinned or not, or too many pins.
 // INVALID_ARGUMENT: no such option. UNIMPLEMENTED: of an unknown kind. nullopt: it may; `target` is what it is about,
-// if it is about anything. `header`: as it stands. `is_admin`: of the group: may delete others' messages.
+// if that has a row. `header`: as it stands. `is_admin`: of the group: may delete others' messages.
 [[nodiscard]] std::optional<std::uint32_t> refuse_about(const ShardView& view, const ConversationId& conversation,
                                                         const state::Header& header, const log::Send& command,
                                                         std::optional<client::Event>& target, bool is_admin = false);

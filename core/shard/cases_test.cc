@@ -1045,6 +1045,7 @@ class World {
       }
       case keys::Kind::Revocations: return absl::StrCat("revocations ", bytes.size() / bounds::digest_bytes);
       case keys::Kind::Settings: return "settings";
+      case keys::Kind::Floor: return absl::StrCat("floor ", parsed<state::Floor>(bytes).seq());
       case keys::Kind::Picture: return absl::StrCat("picture ", bytes);
       case keys::Kind::Device: {
         const auto device = parsed<state::Device>(bytes);

@@ -22,6 +22,11 @@ std::uint64_t messages_up_to(const Standing& now, Seq seq) {
   if (seq >= now.head) return now.messages - std::min(now.messages, now.withheld);
   // While every event is a message that the reader sees, the store need not be asked.
   if (now.messages == now.head.value() && now.withheld == 0) return seq.value();
+  if (const state::Floor* floor = seq == now.floor ? now.view.floor(now.conversation) : nullptr) {
+    const bool is_lower = now.reader == now.conversation.lower();
+    const std::uint64_t withheld = is_lower ? floor->withheld_from_lower() : floor->withheld_from_higher();
+    return floor->messages() - std::min(floor->messages(), withheld);
+  }
   const std::optional<client::Event> event = now.view.event(now.conversation, seq);
   if (!event) return 0;
   const std::uint64_t withheld = now.reader ? withheld_up_to(*event, now.conversation, now.reader) : 0;
@@ -65,7 +70,7 @@ bool adds_mention(const client::Event& event, const log::Send& command) {
 }
 
 Standing standing_of(const ShardView& view, const ConversationId& conversation, const state::Header& header) {
-  return {view, conversation, Seq(header.head()), header.messages()};
+  return {view, conversation, Seq(header.head()), header.messages(), Seq(header.floor_seq())};
 }
 
 Standing standing_of(const ShardView& view, const ConversationId& conversation, const state::Header& header,
@@ -74,12 +79,13 @@ Standing standing_of(const ShardView& view, const ConversationId& conversation, 
           conversation,
           Seq(header.head()),
           header.messages(),
+          Seq(header.floor_seq()),
           reader,
           member(&header, conversation, reader)->withheld()};
 }
 
 void count_from(const Standing& now, const Intervals* intervals, Seq read, state::MemberCounts& counts) {
-  read = std::max(read, Seq(counts.from()));
+  read = std::max({read, Seq(counts.from()), now.floor});
   keep_unread(intervals, read, *counts.mutable_own());
   if (!CHASQUI_CANARY("mention_stays")) keep_unread(intervals, read, *counts.mutable_named_at());
   std::uint64_t unread = 0;

@@ -41,6 +41,7 @@ struct Standing {
   const ConversationId& conversation;
   Seq head;
   std::uint64_t messages = 0;  // up to there
+  Seq floor = {};              // What retention has deleted is no longer unread once the member is counted again.
   // Of a direct conversation: for whom, and how many of the messages are withheld from them.
   UserId reader = {};
   std::uint64_t withheld = 0;

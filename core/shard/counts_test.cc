@@ -323,7 +323,7 @@ TEST(Counts, no_event_is_read_while_all_are_messages) {
   const state::Shard numbers;
   const ShardView shard(overlay, place, numbers);
   state::MemberCounts counts;
-  count_from({shard, pair, Seq(10), 10, UserId(1), 0}, nullptr, Seq(3), counts);
+  count_from({shard, pair, Seq(10), 10, Seq(), UserId(1), 0}, nullptr, Seq(3), counts);
   EXPECT_EQ(counts.messages_read(), 3U);
 }
 

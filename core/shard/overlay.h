@@ -35,7 +35,7 @@ namespace chasqui::shard {
 using RowValue =
     std::variant<std::string, state::Header, state::Account, state::Device, state::Index, state::Version, state::Handle,
                  state::Feed, state::Parked, state::Hidden, state::Group, state::GroupMarks, state::FormerMember,
-                 state::SenderRow, state::MemberCounts, state::Gate, state::Blob, state::ClusterMap>;
+                 state::SenderRow, state::MemberCounts, state::Gate, state::Blob, state::ClusterMap, state::Floor>;
 
 class Overlay {
  public:

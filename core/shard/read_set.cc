@@ -96,7 +96,14 @@ class ReadSet {
   void add(const log::ApplyRetention& retention) {
     const auto conversation = ConversationId::parse(retention.conversation());
     const auto* header = conversation ? find<state::Header>(keys::header(shard_, *conversation)) : nullptr;
-    if (header != nullptr) add_erasures(*conversation, *header, header->retention_seq(), retention.before_ms());
+    if (header == nullptr) return;
+    add_erasures(*conversation, *header, header->retention_seq(), retention.before_ms());
+    if (header->floor_seq() == header->retention_seq()) return;
+    peek(keys::floor(shard_, *conversation));
+    const std::uint64_t last =
+        std::min(header->retention_seq() + 1, header->floor_seq() + bounds::expiries_per_command_max);
+    for (std::uint64_t seq = header->floor_seq() + 1; seq <= last; ++seq)
+      peek(keys::event(shard_, *conversation, Seq(seq)));
   }
 
   void add(const log::EraseGroup& erase) {
@@ -104,10 +111,11 @@ class ReadSet {
     if (!conversation) return;
     const auto* group = find<state::Group>(keys::group(shard_, *conversation));
     const auto* header = find<state::Header>(keys::header(shard_, *conversation));
-    if (group != nullptr && header != nullptr) add_erasures(*conversation, *header, group->erased_to(), INT64_MAX);
+    if (group == nullptr || header == nullptr) return;
+    add_erasures(*conversation, *header, std::max(group->erased_to(), header->floor_seq()), INT64_MAX);
   }
 
-  // For log::DueBlob and log::StoreBlob.
+  // For log::DueBlob, log::MovedBlob and log::StoreBlob.
   template <class Named>
   void add_named_blob(const Named& named) {
     if (const auto conversation = ConversationId::parse(named.conversation())) add_blob(*conversation, named.hash());
@@ -191,6 +199,7 @@ class ReadSet {
     peek(keys::former(shard_, group, user), former);
     if (header.messages() == 0) return;
     peek(keys::member_counts(shard_, group, user));
+    if (header.floor_seq() != 0) peek(keys::floor(shard_, group));
     for (const state::Interval& interval : former.intervals()) {
       if (former.read() >= interval.left()) continue;
       peek(keys::event(shard_, group, Seq(std::max(former.read(), interval.joined()))));
@@ -243,7 +252,7 @@ class ReadSet {
   // The unread count after `seq` comes from that event, unless the header determines it (counts.cc).
   void add_counted_event(const ConversationId& conversation, const state::Header* header, std::uint64_t seq) {
     if (header == nullptr || seq == 0 || seq >= header->head() || header->messages() == header->head()) return;
-    load(keys::event(shard_, conversation, Seq(seq)));
+    load(seq <= header->floor_seq() ? keys::floor(shard_, conversation) : keys::event(shard_, conversation, Seq(seq)));
   }
 
   ShardId shard_;
@@ -265,6 +274,7 @@ void load_read_set(ShardId shard, ShardCount shards, const log::Command& command
   if (command.has_apply_retention()) rows.add(command.apply_retention());
   if (command.has_erase_group()) rows.add(command.erase_group());
   for (const log::DueBlob& due : command.forget_blobs().blobs()) rows.add_named_blob(due);
+  for (const log::MovedBlob& moved : command.move_blobs().blobs()) rows.add_named_blob(moved);
   if (command.has_store_blob()) rows.add_named_blob(command.store_blob());
   for (const log::RecordWrite& write : command.transaction().writes()) rows.add(write);
   for (const log::IndexMark& mark : command.park().marks()) rows.add_parked(mark);

@@ -52,7 +52,8 @@ enum class IssuedKind : char { AccountGrant = 'a', Invitation = 'i', ResetLink =
 inline constexpr std::string_view name_index_setting = "names";     // in each shard
 inline constexpr std::string_view retention_setting = "retention";  // in shard 0
 inline constexpr std::string_view sweep_setting = "sweep";          // in each shard: a retention period may be set
-inline constexpr std::string_view vapid_setting = "vapid";          // in each shard
+inline constexpr std::string_view retention_progress_setting = "progress/retention";  // in each shard
+inline constexpr std::string_view vapid_setting = "vapid";                            // in each shard
 
 inline constexpr int transaction_writes_max = 256;
 inline constexpr char no_administration_yet[] =

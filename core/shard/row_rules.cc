@@ -71,6 +71,8 @@ void check(const state::Header& header) {
   CHASQUI_ASSERT(header.chain().size() == (header.head() == 0 ? 0 : bounds::digest_bytes),
                  "each event is in the chain");
   CHASQUI_ASSERT(header.messages() <= header.head(), "a message is an event");
+  CHASQUI_ASSERT(header.floor_seq() <= header.retention_seq(), "a row is deleted only after its content was erased");
+  CHASQUI_ASSERT(header.floor_seq() == 0 || header.floor_seq() < header.head(), "the last event keeps its row");
   CHASQUI_ASSERT(header.members_size() <= 2, "a direct conversation has two members; a group's are elsewhere");
   CHASQUI_ASSERT(static_cast<std::uint64_t>(header.pins_size()) <= bounds::pins_max, "pins are few");
   for (const std::uint64_t pin : header.pins()) CHASQUI_ASSERT(pin <= header.head(), "what is pinned was said");
@@ -102,6 +104,14 @@ void check(const state::Header& header) {
     check(member.steps().delivered());
     check(member.steps().read());
   }
+}
+
+void check(const state::Floor& floor) {
+  CHASQUI_ASSERT(floor.seq() > 0 && floor.chain().size() == bounds::digest_bytes, "a floor has passed an event");
+  CHASQUI_ASSERT(floor.messages() <= floor.seq(), "a message is an event");
+  CHASQUI_ASSERT(floor.links_size() == floor.times_ms_size(), "each link has its time");
+  CHASQUI_ASSERT(static_cast<std::uint64_t>(floor.links_size()) <= std::min(floor.seq(), bounds::floor_links_kept),
+                 "only the last few links are kept");
 }
 
 void check(const state::Group& group) {
@@ -231,6 +241,7 @@ void check(const state::Gate& gate) {
 void check(const state::Blob& blob) {
   CHASQUI_ASSERT((blob.names() == 0) == (blob.expires_ms() != 0), "what nothing names is forgotten some time");
   CHASQUI_ASSERT(blob.size_bytes() > 0 && blob.stored_index() > 0, "a blob has bytes, and an entry that stored it");
+  CHASQUI_ASSERT(!blob.is_moved() || blob.direct_id().empty(), "a row names one object");
 }
 
 void check(const state::ClusterMap& map) {

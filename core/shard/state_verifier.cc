@@ -1,5 +1,7 @@
 #include "core/shard/state_verifier.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "core/base/bounds.h"
 #include "core/base/check.h"
@@ -33,7 +35,8 @@ void StateVerifier::add(std::string_view key, std::string_view value) {
   wire::count_row(key, xxh3_64(value), 1, *scan_.mutable_found());
   if (!parsed) return gap(1, "a row has an invalid key");
   const keys::Kind kind = parsed->kind;
-  if (kind == Event || kind == Group || kind == Header || kind == GroupMarks) add_conversation_row(*parsed, value);
+  if (kind == Floor || kind == Event || kind == Group || kind == Header || kind == GroupMarks)
+    add_conversation_row(*parsed, value);
   if (kind == Device || kind == Account || kind == Index || kind == Version) add_user_row(*parsed, value);
   if (kind == Expiry) ++expiries_;
   if (kind == UnnamedBlob) ++unnamed_blobs_;
@@ -59,12 +62,13 @@ std::vector<log::DueBlob> StateVerifier::postdated_blobs() const {
   return blobs;
 }
 
-// The order within a conversation is: events, group, header, marks.
+// The order within a conversation is: floor, events, group, header, marks.
 void StateVerifier::add_conversation_row(const keys::Parsed& key, std::string_view value) {
   if (key.conversation != conversation_.id) {
     end_conversation();
     conversation_ = {.shard = key.shard, .id = key.conversation, .needs_header = true};
   }
+  if (key.kind == keys::Kind::Floor) return add_floor(value);
   if (key.kind == keys::Kind::Event) return add_event(key.number, value);
   if (key.kind == keys::Kind::Group && conversation_.is_deleted && decode<state::Group>(value).erase_ms() == 0 &&
       deleted_groups_.size() < bounds::scrub_deleted_groups_max) {
@@ -73,7 +77,10 @@ void StateVerifier::add_conversation_row(const keys::Parsed& key, std::string_vi
   if (key.kind != keys::Kind::Header) return;
   conversation_.needs_header = false;
   const auto header = decode<state::Header>(value);
-  if (header.head() > conversation_.events) {
+  if (header.floor_seq() != conversation_.floor) {
+    if (first_missing_key_.empty()) first_missing_key_ = keys::floor(key.shard, key.conversation);
+    gap(1, absl::StrCat("the floor of conversation ", key.conversation.hex(), " does not match its header"));
+  } else if (header.head() > conversation_.events) {
     miss_next_event();
     gap(header.head() - conversation_.events, absl::StrCat("conversation ", key.conversation.hex(), " has ",
                                                            conversation_.events, " of its ", header.head(), " events"));
@@ -82,11 +89,20 @@ void StateVerifier::add_conversation_row(const keys::Parsed& key, std::string_vi
   }
 }
 
+void StateVerifier::add_floor(std::string_view value) {
+  const auto floor = decode<state::Floor>(value);
+  conversation_.events = conversation_.floor = floor.seq();
+  std::copy_n(floor.chain().begin(), std::min(floor.chain().size(), conversation_.chain.size()),
+              conversation_.chain.begin());
+}
+
 void StateVerifier::add_event(std::uint64_t seq, std::string_view value) {
   const auto event = decode<client::Event>(value);
-  if (seq != conversation_.events + 1) miss_next_event();
-  ++conversation_.events;
-  conversation_.chain = blake2b_256(view(conversation_.chain), event.digest());
+  if (seq == 0 || seq > conversation_.floor) {
+    if (seq != conversation_.events + 1) miss_next_event();
+    ++conversation_.events;
+    conversation_.chain = blake2b_256(view(conversation_.chain), event.digest());
+  }
   conversation_.is_deleted = event.change().has_delete_group();
   if (event.seq() != seq || (!event.payload().empty() && event.digest() != view(blake2b_256(event.payload())))) {
     gap(1, absl::StrCat("event ", seq, " of conversation ", conversation_.id.hex(), " does not match its digest"));

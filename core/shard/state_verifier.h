@@ -3,9 +3,9 @@
 //
 // There are two independent checks:
 // - The rows must add up to the checksums in `R state`. This finds any missing or altered row, but needs level 8.
-// - The rows must agree with each other, at any level: each conversation's events with the head and hash chain in its
-//   header, each account with its devices, the index with its versions, and the counts in `R state` with their rows.
-//   A disagreement is called a gap.
+// - The rows must agree with each other, at any level: the events above each conversation's floor with the head and
+//   hash chain in its header, each account with its devices, the index with its versions, and the counts in `R state`
+//   with their rows. A disagreement is called a gap.
 //
 // Memory use does not grow with the size of the shard.
 #pragma once
@@ -42,13 +42,15 @@ class StateVerifier {
   struct Conversation {
     ShardId shard;
     ConversationId id;
-    std::uint64_t events = 0;
+    std::uint64_t floor = 0;
+    std::uint64_t events = 0;  // including all up to the floor
     Digest chain{};
     bool needs_header = false;
     bool is_deleted = false;
   };
 
   void add_conversation_row(const keys::Parsed& key, std::string_view value);
+  void add_floor(std::string_view value);
   void add_event(std::uint64_t seq, std::string_view value);
   void add_user_row(const keys::Parsed& key, std::string_view value);
   void miss_next_event();

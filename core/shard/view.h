@@ -62,6 +62,9 @@ class ShardView {
   [[nodiscard]] Row borrow(const std::string& key) const {
     return overlay_.borrow<Row>(key).value_or(Row());
   }
+  [[nodiscard]] const state::Floor* floor(const ConversationId& conversation) const {
+    return overlay_.find<state::Floor>(keys::floor(shard(), conversation));
+  }
   // A copy; nullopt: there is none.
   [[nodiscard]] std::optional<client::Event> event(const ConversationId& conversation, Seq seq) const {
     const std::string* bytes = overlay_.find_bytes(keys::event(shard(), conversation, seq));

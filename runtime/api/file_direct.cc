@@ -89,12 +89,17 @@ void FileRequests::adopt(CallId call, const ConversationId& conversation, Direct
   });
 }
 
-void FileRequests::open_direct(CallId call, const DirectFile& file) {
-  const auto then = [this, call, hash = file.hash](absl::StatusOr<std::shared_ptr<const storage::BlobReader>> reader) {
+std::optional<MovedFile> FileRequests::moved_file(const DownloadCall& file, const FileAnswer& granted) const {
+  if (!granted.moved_index || !files_.objects) return std::nullopt;
+  return MovedFile{shard_of(file.conversation, cluster_.shards), file.hash, granted.size_bytes, granted.moved_index};
+}
+
+void FileRequests::open_object(CallId call, const std::string& hash, OpenObject open) {
+  const auto then = [this, call, hash](absl::StatusOr<std::shared_ptr<const storage::BlobReader>> reader) {
     files_.objects->suspect(hash, reader.status());
     reader.ok() ? serve(call, hash, *std::move(reader)) : refuse_moved(call, reader.status());
   };
-  if (!files_.objects->submit(result_of(call, [this, file] { return files_.direct->reader(file); }, then)))
+  if (!files_.objects->submit(result_of(call, std::move(open), then)))
     refuse_moved(call, absl::UnavailableError("too many object store requests are queued"));
 }
 

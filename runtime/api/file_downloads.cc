@@ -94,11 +94,16 @@ void FileRequests::give_link(CallId call, std::string_view path) {
 }
 
 void FileRequests::open(CallId call, const DownloadCall& file, const FileAnswer& granted) {
-  if (!granted.direct_id.empty() && files_.direct) return open_direct(call, direct_file(file, granted));
+  if (!granted.direct_id.empty() && files_.direct) {
+    return open_object(call, file.hash,
+                       [this, object = direct_file(file, granted)] { return files_.direct->reader(object); });
+  }
   on_disk(
       call, [this, hash = file.hash] { return files_.read(hash); },
       [this, call, file, granted](std::shared_ptr<const storage::BlobReader> reader) {
         if (reader) return serve(call, file.hash, std::move(reader));
+        if (const auto moved = moved_file(file, granted))
+          return open_object(call, file.hash, [this, moved] { return files_.objects->open(*moved); });
         await_arrival(call, file.hash, granted, [this, call, file, granted] { open(call, file, granted); });
       });
 }

@@ -134,7 +134,9 @@ class FileRequests {
   void copy_direct(CallId call, const DirectFile& source, const ConversationId& to);
   void adopt(CallId call, const ConversationId& conversation, DirectObjects::Adoption adoption,
              const FileAnswer& granted);
-  void open_direct(CallId call, const DirectFile& file);
+  [[nodiscard]] std::optional<MovedFile> moved_file(const DownloadCall& file, const FileAnswer& granted) const;
+  using OpenObject = std::function<absl::StatusOr<std::shared_ptr<const storage::BlobReader>>()>;
+  void open_object(CallId call, const std::string& hash, OpenObject open);  // `open` may wait for the network.
 
   // What the path names, if who asks may have it.
   using OnFile = std::function<void(const DownloadCall&, const FileAnswer& granted)>;

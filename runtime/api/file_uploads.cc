@@ -136,8 +136,12 @@ void FileRequests::copy_here(CallId call, const DownloadCall& from, const Conver
       call, [this, hash = from.hash] { return files_.blobs->hold(hash); },
       [this, call, from, to, granted](bool is_here) {
         if (is_here) return keep(call, {at(call).proof.user, to, granted.size_bytes, from.hash});
-        await_arrival(call, from.hash, granted,
-                      [this, call, from, to, granted] { copy_here(call, from, to, granted); });
+        FileAnswer source = granted;
+        if (const auto moved = moved_file(from, granted)) {
+          files_.objects->bring_back(from.hash, [] {}, moved);
+          source.at.clear();
+        }
+        await_arrival(call, from.hash, source, [this, call, from, to, granted] { copy_here(call, from, to, granted); });
       });
 }
 

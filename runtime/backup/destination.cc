@@ -5,7 +5,6 @@
 #include <array>
 #include <functional>
 #include <mutex>
-#include <set>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -17,6 +16,7 @@
 #include "runtime/backup/envelope.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/config/object_config.h"
+#include "runtime/media/s3/object_listing.h"
 #include "runtime/media/s3/open_object_store.h"
 #include "storage/durable_file.h"
 
@@ -59,20 +59,12 @@ class S3Destination final : public Destination {
   absl::StatusOr<std::vector<std::string>> list(const std::string& folder, const std::string& /*required*/) override {
     const std::string prefix = prefix_ + folder;
     std::vector<std::string> names;
-    std::set<std::string> tokens;
-    for (absl::StatusOr<ObjectPage> page = ObjectPage{{}, true, ""}; page->is_truncated;) {
-      const std::string token = page->next_token;
-      page = store_->list(prefix, token);
-      CHASQUI_TRY(about_bucket(page.status()));
-      if (page->is_dead_end(token) || !tokens.insert(token).second) {
-        return absl::FailedPreconditionError(
-            absl::StrCat("the listing of ", prefix, " cannot continue after ", names.size() + page->names.size(),
-                         " objects: check that the store supports ListObjectsV2 continuation tokens"));
-      }
-      for (const std::string& name : page->names) {
-        if (name.starts_with(prefix) && !name.ends_with('/')) names.push_back(name.substr(prefix.size()));
-      }
-    }
+    const absl::Status status = list_objects(*store_, prefix, [&](const std::string& name, auto) {
+      if (!name.empty() && !name.ends_with('/')) names.push_back(name);
+      return true;
+    });
+    if (absl::IsUnimplemented(status)) return absl::FailedPreconditionError(status.message());
+    CHASQUI_TRY(about_bucket(status));
     std::ranges::sort(names);
     return names;
   }

@@ -114,9 +114,16 @@ absl::StatusOr<std::shared_ptr<const storage::BlobReader>> Writer::open_file(con
       return absl::FailedPreconditionError("an attachment is in an object store: set media.object_store again");
     return files_.direct->reader({file.shard, hash, file.size_bytes, file.direct_id});
   }
-  for (;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
+  for (bool is_first = true;; is_first = false, std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
     auto reader = files_.blobs->read(hash);
     if (auto moved = !reader.ok() && files_.objects ? files_.objects->reader(hash) : nullptr) return moved;
+    if (!reader.ok() && file.is_moved && !files_.objects)
+      return absl::FailedPreconditionError("an attachment is in an object store: set media.object_store again");
+    if (!reader.ok() && files_.objects && is_first) {  // A log entry does not say whether its file has moved since.
+      auto object =
+          files_.objects->open({file.shard, hash, file.size_bytes, RaftIndex(file.is_moved ? file.stored_index : 0)});
+      if (object.ok() || file.is_moved || !absl::IsNotFound(object.status())) return object;
+    }
     if (!absl::IsNotFound(reader.status()) || --waits_left_ < 0) return reader;
     CHASQUI_TRY(progress_(0));
   }

@@ -57,9 +57,9 @@ absl::StatusOr<FileStore> open_server_files(const std::string& data_dir, const j
   FileStore files;
   files.blobs = std::make_unique<storage::BlobFiles>(data_dir + "/files", nullptr);
   if (!objects) return files;
-  files.objects = std::make_unique<ObjectFiles>(std::move(objects), *files.blobs, "");
-  if (info.contains("object_names"))
-    files.direct = std::make_unique<DirectObjects>(*files.objects, field(info, "object_names"), std::nullopt);
+  const std::string begin = info.contains("object_names") ? field(info, "object_names") : "";
+  files.objects = std::make_unique<ObjectFiles>(std::move(objects), *files.blobs, "", begin);
+  if (!begin.empty()) files.direct = std::make_unique<DirectObjects>(*files.objects, begin, std::nullopt);
   return files;
 }
 

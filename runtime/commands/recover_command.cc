@@ -323,7 +323,8 @@ class Recovery {
   // From a survivor or from the backup. NotFound if the file is lost.
   [[nodiscard]] absl::Status supply_file(const backup::FileRef& file, const std::string& data_dir) const {
     const storage::BlobFiles target(data_dir + "/files", nullptr);
-    if (!file.direct_id.empty() || target.has(file.hash) || target.has_moved(file.hash)) return absl::OkStatus();
+    if (!file.direct_id.empty() || file.is_moved || target.has(file.hash) || target.has_moved(file.hash))
+      return absl::OkStatus();
     for (const Survivor& survivor : survivors_) {
       const storage::BlobFiles files(survivor.data_dir + "/files", nullptr);
       if (const auto moved = files.moved(file.hash); moved.ok()) return target.note_moved(file.hash, *moved);

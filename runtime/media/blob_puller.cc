@@ -169,20 +169,34 @@ void BlobPuller::finish(Pull& pull) {
       });
 }
 
+// An upload or a download that still waits for the blob asks for it again.
+void BlobPuller::review(const std::string& hash, bool reports) {
+  const auto then = [this, hash, reports](bool is_needed) {
+    const auto it = pulls_.find(hash);
+    if (it == pulls_.end() || it->second.is_running) return;
+    if (!is_needed) {
+      ::unlink((files_.pulled + "/" + absl::BytesToHexString(hash)).c_str());
+      pulls_.erase(it);
+    } else if (reports) {
+      logging::log(
+          logging::Level::Error, "a file cannot be fetched from any replica",
+          {{"file", absl::BytesToHexString(hash)},
+           {"advice",
+            "A new replica does not vote without it. Start all nodes, check the free space and the permissions "
+            "of this node's data directory, or copy the file from a backup."}});
+    }
+  };
+  on_disk([this, hash] { return !owner_.is_needed || owner_.is_needed(hash); }, then);
+}
+
 // The next one is asked; once all have been, after a pause in which others have their turn.
 void BlobPuller::fail(Pull& pull) {
   end_turn(pull);
   pull.early.reset();
   ++pull.asks_of;
   const std::size_t round = ++pull.failures / pull.wanted.at.size();
-  if (pull.failures == rounds_before_error * pull.wanted.at.size()) {
-    logging::log(logging::Level::Error, "a file cannot be fetched from any replica",
-                 {{"file", absl::BytesToHexString(pull.wanted.hash)},
-                  {"advice",
-                   "A new replica does not vote without it. Start all nodes, check the free space and the permissions "
-                   "of this node's data directory, or copy the "
-                   "file from a backup."}});
-  }
+  if (round >= rounds_before_error && pull.failures % pull.wanted.at.size() == 0)
+    review(pull.wanted.hash, round == rounds_before_error);
   const auto pause =
       std::chrono::seconds(round == 0 ? 0 : std::int64_t{1} << std::min<std::size_t>(round - 1, pause_shift_max));
   pull.timer.expires_after(pause);

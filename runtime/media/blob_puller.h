@@ -1,8 +1,9 @@
 // Blobs from other nodes: wanted ones are pulled piece by piece, and others' pulls are answered.
 //
 // What a peer sends is believed once it hashes to what was asked for. If one has nothing to say, the next is asked; if
-// none has, again later and later: a blob that the log calls stored is held by somebody who will come back. One thread
-// (the reactor's) but for the disk.
+// none has, again later and later: a blob that the log calls stored is held by somebody who will come back. A pull
+// that keeps failing ends if no row needs the blob, which has then been deleted or has moved to the object store. One
+// thread (the reactor's) but for the disk.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -29,6 +30,7 @@ class BlobPuller {
     std::function<void(PeerSend)> send;
     std::function<void(const std::string& hash)> here;
     std::chrono::milliseconds piece_timeout = std::chrono::seconds(5);
+    std::function<bool(const std::string& hash)> is_needed = {};  // It is called on the disk's thread.
   };
   BlobPuller(boost::asio::io_context& io, FileStore& files, Owner owner);
   void stop() { disk_.stop(); }
@@ -62,6 +64,7 @@ class BlobPuller {
   void take_piece(const peer::BlobPiece& piece);
   void finish(Pull& pull);
   void fail(Pull& pull);
+  void review(const std::string& hash, bool reports);
   void answer(NodeId to, const peer::BlobPull& asked);
   [[nodiscard]] std::string piece_of(const peer::BlobPull& asked, const storage::BlobReader* reader);
   [[nodiscard]] std::shared_ptr<const storage::BlobReader> reader_of(const std::string& hash);

@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "core/base/text.h"
+#include "core/media/shares.h"
 #include "net/clock.h"
 #include "runtime/base/logging.h"
 #include "runtime/base/status_macros.h"
@@ -137,13 +138,14 @@ void BucketMonitor::publish_losses() {
 void BucketMonitor::run_audits() {
   const Duration interval = limit_ms(std::min(config_.limits.file_sweep_ms, audit_interval_ms_max));
   const PayForBytes pay = [this](std::uint64_t bytes) { return throttle_.pay(bytes); };
+  media::ShareTurns shares;
   for (MonoTime next_audit; throttle_.sleep(bucket_retried_after);) {
     const std::lock_guard lock(audit_mutex_);
     audit_.forget_unreferenced();
     absl::Status status;
     for (const std::string& hash : files_.objects->take_suspects()) status.Update(audit_.check_file(hash, pay));
     if (const Report probed = report(); probed.is_probed() && probed.failure().empty() && mono_now() >= next_audit) {
-      status.Update(audit_.run(0, pay));
+      status.Update(audit_.run_share(shares.take(now().wall, interval), pay));
       next_audit = mono_now() + interval;
     }
     publish_losses();

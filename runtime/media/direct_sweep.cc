@@ -24,13 +24,16 @@ bool is_hex_of(const std::string& text, std::size_t bytes) {
 DirectSweep::DirectSweep(const DirectObjects& direct, const FileRows& rows, Duration kept)
     : direct_(direct), rows_(rows), staged_kept_(std::clamp(kept, seconds(10), seconds(3'600))), collector_(kept) {}
 
-std::vector<std::string> DirectSweep::pass(std::size_t node, ShardId shard, const List& list) {
+std::vector<std::string> DirectSweep::pass(std::size_t node, ShardId shard, const SweepListing& listing) {
   const MonoTime now = mono_now();
   const std::map<std::string, MonoTime> previous = std::exchange(staged_since_[shard], {});
   std::map<std::string, MonoTime>& staged = staged_since_[shard];
-  std::set<media::DirectCollector::Object> candidates;
+  std::set<media::DirectCollector::Object>& candidates = waiting_[shard];
+  if (listing.is_whole()) candidates.clear();
+  std::erase_if(candidates,
+                [&](const auto& object) { return rows_.has_direct_row(node, shard, object.first, object.second); });
   std::vector<std::string> due;
-  list(direct_.folder_of(shard), [&](const std::string& name) {
+  const auto visit = [&](const std::string& name) {
     const std::vector<std::string> parts = absl::StrSplit(name, absl::ByAnyChar("/."));
     if (parts.size() == 2 && parts[0] == "staging") {
       const auto before = previous.find(parts[1]);
@@ -45,8 +48,13 @@ std::vector<std::string> DirectSweep::pass(std::size_t node, ShardId shard, cons
       if (!rows_.has_direct_row(node, shard, object.first, object.second)) candidates.insert(std::move(object));
     }
     return candidates.size() + staged.size() < media::candidates_max;
-  });
-  for (const auto& [hash, id] : collector_.pass(now, shard, std::move(candidates), rows_.snapshot(node))) {
+  };
+  if (!listing.is_whole()) listing.list(direct_.folder_of(shard), "staging/", visit);
+  for (const std::string& start : listing.starts) {
+    if (candidates.size() < media::candidates_max) listing.list(direct_.folder_of(shard), start, visit);
+  }
+  for (const auto& [hash, id] : collector_.pass(now, shard, candidates, rows_.snapshot(node))) {
+    candidates.erase({hash, id});
     const std::string name = direct_.name_of({shard, hash, 0, id});
     due.insert(due.end(), {name, name + ".sums"});
   }

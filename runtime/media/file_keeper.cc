@@ -82,9 +82,9 @@ std::optional<std::uint64_t> FileKeeper::compare(std::size_t node, ShardId shard
   bool is_told = false;
   std::uint64_t missing = 0;
   const auto visit = [&](const media::Reference& row) {
-    const bool is_direct = !row.direct_id.empty();
-    if (is_stopping_ || (is_direct ? mover_ != nullptr : files_.blobs->has(row.hash))) return;
-    const bool has_moved = is_direct || files_.blobs->has_moved(row.hash);
+    if (is_stopping_ || (mover_ != nullptr && !row.needs_local_file())) return;
+    if (row.direct_id.empty() && files_.blobs->has(row.hash)) return;
+    const bool has_moved = !row.needs_local_file() || files_.blobs->has_moved(row.hash);
     if (has_moved && mover_ == nullptr) {
       ++missing;
       if (std::exchange(is_told, true)) return;
@@ -97,10 +97,10 @@ std::optional<std::uint64_t> FileKeeper::compare(std::size_t node, ShardId shard
     const absl::Status learned = mover_ != nullptr ? mover_->learn(row.hash) : absl::NotFoundError("");
     if (learned.ok()) return;
     ++missing;
-    if (has_moved) files_.objects->bring_back(row.hash, [] {});  // the mover then uploads this row's object
+    const bool is_in_bucket = mover_ != nullptr && mover_->bring_back(row.hash);
     if (!others.empty()) {
       nodes_[node].want({row.hash, row.size_bytes, others});
-    } else if (absl::IsNotFound(learned) && !has_moved) {
+    } else if (absl::IsNotFound(learned) && !is_in_bucket) {
       logging::log(logging::Level::Error, "a file is lost: restore it from a backup of the folder `files`",
                    {{"file", absl::BytesToHexString(row.hash)}});
     }

@@ -9,22 +9,21 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "core/base/bounds.h"
+#include "core/base/levels.h"
 #include "core/base/text.h"
 #include "net/clock.h"
 #include "runtime/base/logging.h"
 #include "runtime/base/running_digest.h"
+#include "runtime/media/s3/object_listing.h"
 
 namespace chasqui {
 namespace {
 
 constexpr std::uint64_t moved_at_once = 1 << 20;
 constexpr std::uint64_t object_bytes_max =
-    std::uint64_t{5'000'000'000};                   // what S3 takes in one piece, and a little less
-constexpr std::size_t listing_pages_max = 100'000;  // Per shard and pass.
+    std::uint64_t{5'000'000'000};  // what S3 takes in one piece, and a little less
 constexpr std::int64_t hour_ns = std::int64_t{3'600} * 1'000'000'000;
 
 constexpr Duration looked_again_each = seconds(60);  // or as often as files are looked at, if that is more often
@@ -55,7 +54,7 @@ FileMover::FileMover(const FileStore& files, const FileRows& rows, Options optio
       objects_(*files.objects),
       rows_(rows),
       options_(std::move(options)),
-      collector_(Duration{static_cast<std::int64_t>(options_.keep_objects_h) * hour_ns}) {
+      sweep_(objects_, rows, Duration{static_cast<std::int64_t>(options_.keep_objects_h) * hour_ns}) {
   if (files.direct)
     direct_sweep_.emplace(*files.direct, rows, Duration{static_cast<std::int64_t>(options_.keep_objects_h) * hour_ns});
 }
@@ -66,8 +65,9 @@ void FileMover::start() {
       const std::int64_t before = clock_ns(CLOCK_THREAD_CPUTIME_ID);
       look();
       constexpr std::int64_t share = 20;  // of one core, at most a twentieth
-      const std::chrono::nanoseconds pause(std::max(looked_each(awaits_permit_ ? 0 : options_.keep_local_h).ns,
-                                                    share * (clock_ns(CLOCK_THREAD_CPUTIME_ID) - before)));
+      Duration interval = looked_each(awaits_permit_ ? 0 : options_.keep_local_h);
+      if (has_recorded_) interval = std::min(interval, looked_again_each);
+      const std::chrono::nanoseconds pause(std::max(interval.ns, share * (clock_ns(CLOCK_THREAD_CPUTIME_ID) - before)));
       std::unique_lock lock(mutex_);
       wake_.wait_for(lock, pause, [this] { return is_stopping_.load(); });
     }
@@ -86,8 +86,7 @@ void FileMover::stop() {
 // ------------------------------------------------------------------------------------------------------------- names
 
 std::string FileMover::name_of(const FileRow& row) const {
-  return absl::StrCat(options_.begin, row.shard.value(), "/", absl::BytesToHexString(row.hash), "/",
-                      row.stored.value());
+  return objects_.name_of(row.shard, row.hash, row.stored);
 }
 
 std::vector<std::string> FileMover::names_of(const std::vector<FileRow>& rows) const {
@@ -111,8 +110,9 @@ std::size_t FileMover::place_of(std::size_t node, ShardId shard) const {
 // ------------------------------------------------------------------------------------------------------------- there
 
 void FileMover::look() {
-  is_away_ = has_failed_ = awaits_permit_ = false;
-  if (const absl::Status status = objects_.store().list(options_.begin, "").status(); !status.ok()) return tell(status);
+  is_away_ = has_failed_ = awaits_permit_ = has_recorded_ = false;
+  if (const absl::Status status = objects_.store().list(objects_.begin(), "").status(); !status.ok())
+    return tell(status);
   const absl::Status permit = objects_.store().write_permit();
   awaits_permit_ = absl::IsAborted(permit) || absl::IsUnavailable(permit);
   if (absl::IsAborted(permit)) return;
@@ -120,6 +120,8 @@ void FileMover::look() {
   files_.blobs->for_each([this](const std::string& hash) {
     if (goes_on()) move(hash);
   });
+  remove_markers();
+  send_records(1);
   look_again();
   collect();
   if (files_moved_ > 0) {
@@ -141,19 +143,57 @@ void FileMover::move(const std::string& hash) {
   const std::vector<std::string> names = names_of(rows);
   if (names.empty()) return;
   std::unique_ptr<Source> source;
+  const bool waits_for_record = are_recordable(rows) && !media::has_all_moved(rows);
   absl::Status status;
   for (const FileRow& row : rows) {
     // The n-th replica waits n hours longer: mostly the first one has brought it by then.
     const auto place = static_cast<std::int64_t>(place_of(row.node, row.shard));
-    status = settle(name_of(row), due_ns + place * hour_ns <= now_ns, hash, source);
+    status = settle(name_of(row), row.is_moved || due_ns + place * hour_ns <= now_ns, hash, source);
     if (!status.ok()) break;
+    if (waits_for_record && !row.is_moved) record(row);
   }
+  if (status.ok() && waits_for_record) return;
   if (status.ok()) status = files_.blobs->move_out(hash, names, held_since);
   if (absl::IsAborted(status) || absl::IsNotFound(status)) return;  // it is wanted here, or another one's turn
   if (!status.ok()) return tell(status);
   ++objects_.counts().moved;
   ++files_moved_;
   bytes_moved_ += rows.front().size_bytes;
+}
+
+bool FileMover::are_recordable(const std::vector<FileRow>& rows) const {
+  return std::ranges::all_of(
+      rows, [this](const FileRow& row) { return rows_.level(row.node, row.shard) >= levels::moved_blobs; });
+}
+
+void FileMover::record(const FileRow& row) {
+  BlobsMoved& batch = records_[{row.node, row.shard}];
+  batch.shard = row.shard;
+  batch.blobs.push_back({row.conversation, row.hash, row.stored});
+  has_recorded_ = true;
+  if (batch.blobs.size() == bounds::expiries_per_command_max) send_records(batch.blobs.size());
+}
+
+void FileMover::send_records(std::size_t blobs_min) {
+  std::erase_if(records_, [&](const auto& batch) {
+    if (batch.second.blobs.size() < blobs_min || is_stopping_) return false;
+    options_.record(batch.first.first, batch.second);
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));  // This leaves the log to live traffic.
+    return true;
+  });
+}
+
+// A marker is written only after its objects were verified, so those of earlier versions need no further request.
+void FileMover::remove_markers() {
+  const std::int64_t old_ns = clock_ns(CLOCK_REALTIME) - options_.marker_kept.ns;
+  files_.blobs->for_each_moved(0, [&](const std::string& hash) {
+    const std::vector<FileRow> rows = is_stopping_ ? std::vector<FileRow>() : rows_.of(hash);
+    if (media::has_all_moved(rows)) return files_.blobs->forget_moved(hash, old_ns);
+    if (!are_recordable(rows)) return;
+    for (const FileRow& row : rows) {
+      if (!row.is_moved && has_own_object(row)) record(row);
+    }
+  });
 }
 
 // Once it is OK the object is there, and has what we have. NotFound: it is not, and may not be put.
@@ -233,7 +273,7 @@ void FileMover::look_again() {
   files_.blobs->for_each_moved(clock_ns(CLOCK_REALTIME) - window.ns, [this](const std::string& hash) {
     if (is_stopping_) return;
     const bool has_all =
-        std::ranges::all_of(rows_.of(hash), [this](const FileRow& row) { return has_own_object(row); });
+        std::ranges::all_of(rows_.of(hash), [this](const FileRow& row) { return row.is_moved || has_own_object(row); });
     if (!has_all) objects_.bring_back(hash, [] {});
   });
 }
@@ -243,6 +283,16 @@ bool FileMover::has_own_object(const FileRow& row) const {
   return moved.ok() && std::ranges::count(moved->objects, name_of(row)) > 0;
 }
 
+bool FileMover::bring_back(const std::string& hash) const {
+  std::optional<MovedFile> source;
+  for (const FileRow& row : rows_.of(hash)) {
+    if (row.is_moved) source = {row.shard, hash, row.size_bytes, row.stored};
+  }
+  if (!source && !files_.blobs->has_moved(hash)) return false;
+  objects_.bring_back(hash, [] {}, source);
+  return true;
+}
+
 absl::Status FileMover::learn(const std::string& hash) {
   const std::vector<FileRow> rows = rows_.of(hash);
   storage::MovedBlob moved;
@@ -250,10 +300,9 @@ absl::Status FileMover::learn(const std::string& hash) {
   if (moved.objects.empty()) return absl::NotFoundError("the file was never moved to the object store");
   const std::uint64_t size_bytes = rows.front().size_bytes;
   for (const std::string& name : moved.objects) {
-    const auto text = objects_.store().get(name, size_bytes, storage::BlobSums::text_bytes(size_bytes));
-    if (!text.ok()) return text.status();
-    absl::StatusOr<storage::BlobSums> sums = storage::BlobSums::parse(*text);
-    if (!sums.ok() || sums->size_bytes != size_bytes) return absl::NotFoundError("the object is damaged");
+    absl::StatusOr<storage::BlobSums> sums = objects_.read_sums(name, size_bytes);
+    if (!sums.ok())
+      return absl::IsDataLoss(sums.status()) ? absl::NotFoundError("the object is damaged") : sums.status();
     moved.sums = *std::move(sums);
   }
   return files_.blobs->note_moved(hash, moved);
@@ -266,51 +315,39 @@ void FileMover::collect() {
   if (collected_at_ != MonoTime() && now - collected_at_ < looked_each(options_.keep_objects_h)) return;
   collected_at_ = now;
   ++turn_;
+  std::vector<std::string> share;
+  for (const std::uint8_t byte : shares_.take(chasqui::now().wall, looked_each(options_.keep_objects_h)))
+    share.push_back(absl::StrCat(absl::Hex(byte, absl::kZeroPad2)));
   for (std::size_t node = 0; node < rows_.nodes(); ++node) {
     for (const ShardId shard : rows_.shards(node)) {
       const std::size_t replicas = replicas_of(shard).size();
       const std::size_t place = place_of(node, shard);
-      if (goes_on() && place < replicas && turn_ % replicas == place) collect(node, shard);
+      if (!goes_on() || place >= replicas) continue;
+      if (media::is_divided(shard, rows_.snapshot(node))) {
+        collect(node, shard, share);
+      } else if (turn_ % replicas == place) {
+        collect(node, shard, {""});
+      }
     }
   }
 }
 
-void FileMover::list(const std::string& prefix, const std::function<bool(const std::string&)>& visit) {
-  std::string token;
-  for (std::size_t pages = 1; goes_on(); ++pages) {
-    const absl::StatusOr<ObjectPage> page = objects_.store().list(prefix, token);
-    if (!page.ok()) return tell(page.status());
-    for (const std::string& name : page->names) {
-      if (!visit(name.substr(std::min(prefix.size(), name.size())))) return;
-    }
-    if (!page->is_truncated) return;
-    if (page->is_dead_end(token) || pages == listing_pages_max) {
-      // The candidates found so far can still be deleted.
-      return tell(absl::DataLossError(absl::StrCat(
-          "the object listing cannot continue after page ", pages,
-          ", so some deleted files remain stored; check that the store supports ListObjectsV2 continuation tokens")));
-    }
-    token = page->next_token;
-  }
-}
-
-void FileMover::collect(std::size_t node, ShardId shard) {
-  std::set<media::ObjectCollector::Object> candidates;
-  list(absl::StrCat(options_.begin, shard.value(), "/"), [&](const std::string& name) {
-    const std::vector<std::string> parts = absl::StrSplit(name, '/');
-    std::uint64_t stored = 0;
-    const bool is_ours = parts.size() == 2 && parts[0].size() == 2 * bounds::digest_bytes &&
-                         absl::SimpleAtoi(parts[1], &stored) && stored != 0;
-    if (!is_ours) return true;
-    const std::string hash = absl::HexStringToBytes(parts[0]);
-    if (!rows_.has_row(node, shard, hash, RaftIndex(stored))) candidates.emplace(hash, RaftIndex(stored));
-    return candidates.size() < media::candidates_max;
-  });
+void FileMover::list(const std::string& folder, const std::string& start,
+                     const std::function<bool(const std::string&)>& visit) {
   if (!goes_on()) return;
-  std::vector<std::string> due;
-  if (direct_sweep_) due = direct_sweep_->pass(node, shard, std::bind_front(&FileMover::list, this));
-  for (const auto& [hash, stored] : collector_.pass(mono_now(), shard, std::move(candidates), rows_.snapshot(node)))
-    due.push_back(name_of({node, shard, hash, 0, stored}));
+  const absl::Status status = list_objects(objects_.store(), folder + start, [&](const std::string& name, auto) {
+    return !is_stopping_ && visit(start + name);
+  });
+  if (absl::IsUnimplemented(status))  // The candidates found so far can still be deleted.
+    return tell(absl::DataLossError(absl::StrCat("some deleted files remain stored, because ", status.message())));
+  if (!status.ok()) tell(status);
+}
+
+void FileMover::collect(std::size_t node, ShardId shard, std::vector<std::string> starts) {
+  const SweepListing listing{std::bind_front(&FileMover::list, this), std::move(starts)};
+  std::vector<std::string> due = sweep_.pass(node, shard, listing);
+  if (!goes_on()) return;
+  if (direct_sweep_) std::ranges::copy(direct_sweep_->pass(node, shard, listing), std::back_inserter(due));
   for (const std::string& name : due) {
     if (const absl::Status removed = objects_.store().remove(name); !removed.ok()) return tell(removed);
     ++objects_.counts().removed;

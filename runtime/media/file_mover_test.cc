@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <future>
 #include <map>
 #include <memory>
@@ -16,6 +17,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/levels.h"
 #include "core/meta/placement.h"
 #include "runtime/base/running_digest.h"
 #include "runtime/media/file_keeper.h"
@@ -32,6 +34,7 @@ class Objects final : public ObjectStore {
   bool is_away = false;
   bool tells_md5 = true;
   int gets = 0;
+  std::size_t listed = 0;
 
   absl::Status put(const std::string& name, const ObjectBytes& bytes) override {
     if (is_away) return absl::UnavailableError("away");
@@ -66,6 +69,7 @@ class Objects final : public ObjectStore {
     for (auto it = all.upper_bound(std::max(begin, after)); it != all.end() && names.size() < 2; ++it) {
       if (absl::StartsWith(it->first, begin)) names.push_back(it->first);
     }
+    listed += names.size();
     const bool is_full = names.size() == 2;
     return ObjectPage{names, is_full, is_full ? names.back() : ""};
   }
@@ -90,14 +94,15 @@ struct Moving {
   FileStore files;
   Objects* objects = nullptr;
   FileRows rows{{store.get()}};
-  FileMover::Options options{"chat/", {NodeId(1)}, {}, 0, 0};
+  FileMover::Options options{{NodeId(1)}, {}, 0, 0};
+  std::vector<BlobsMoved::Blob> recorded;
 
   Moving() {
     files.blobs = *storage::BlobFiles::open(folder / "files");
     files.uploads = *storage::Uploads::open(folder / "uploads", *files.blobs);
     auto made = std::make_unique<Objects>();
     objects = made.get();
-    files.objects = std::make_unique<ObjectFiles>(std::move(made), *files.blobs, folder / "uploads");
+    files.objects = std::make_unique<ObjectFiles>(std::move(made), *files.blobs, folder / "uploads", "chat/");
   }
   std::string keep(const std::string& bytes) {
     const auto part = *storage::PartialBlob::open(folder / "part");
@@ -120,9 +125,30 @@ struct Moving {
     batch.remove(keys::blob(shard, hash, conversation(number)));
     store->store().write(batch);
   }
+  void raise_level() {
+    state::Shard numbers = store->store().numbers(shard).value();
+    numbers.set_feature_level(levels::moved_blobs);
+    WriteBatch batch;
+    batch.put(keys::numbers(shard), numbers.SerializeAsString());
+    store->store().write(batch);
+    options.record = [this](std::size_t, const BlobsMoved& moved) {
+      recorded.insert(recorded.end(), moved.blobs.begin(), moved.blobs.end());
+    };
+  }
+  void commit_records() {
+    WriteBatch batch;
+    for (const BlobsMoved::Blob& moved : std::exchange(recorded, {})) {
+      const std::string key = keys::blob(shard, moved.hash, moved.conversation);
+      state::Blob blob;
+      ASSERT_TRUE(blob.ParseFromString(store->store().get(key).value()));
+      blob.set_is_moved(blob.stored_index() == moved.stored.value());
+      batch.put(key, blob.SerializeAsString());
+    }
+    store->store().write(batch);
+  }
   void look() { FileMover(files, rows, options).look(); }
   [[nodiscard]] std::string name(const std::string& hash, std::uint64_t index) const {
-    return absl::StrCat(options.begin, "1/", absl::BytesToHexString(hash), "/", index);
+    return absl::StrCat("chat/1/", absl::BytesToHexString(hash), "/", index);
   }
   [[nodiscard]] bool comes_back(const std::string& hash) const {
     for (int i = 0; i < 500 && !files.blobs->has(hash); ++i) std::this_thread::sleep_for(std::chrono::milliseconds(10));
@@ -152,6 +178,89 @@ TEST(FileMover, what_has_moved_reads_as_before_and_is_fetched_once) {
   EXPECT_EQ(reader->read(2'499'990, 500).value(), film().substr(2'499'990));
   EXPECT_EQ(t.files.read(hash)->read(70'000, 9).value(), film().substr(70'000, 9));
   EXPECT_EQ(t.objects->gets, 3);
+}
+
+TEST(FileMover, a_copy_stays_until_all_its_rows_record_the_move_and_then_nothing_stays) {
+  Moving t;
+  const std::string hash = t.keep("hola");
+  t.store_row(hash, 4, 2, 5);
+  t.store_row(hash, 4, 3, 6);
+  t.raise_level();
+  t.look();
+  ASSERT_EQ(t.recorded.size(), 2U);
+  t.recorded.pop_back();
+  t.commit_records();
+  t.look();
+  EXPECT_TRUE(t.files.blobs->has(hash));
+  ASSERT_EQ(t.recorded.size(), 1U);
+  t.commit_records();
+  t.objects->all.erase(t.name(hash, 5));
+  t.look();
+  EXPECT_FALSE(t.files.blobs->has(hash));
+  EXPECT_TRUE(t.files.blobs->has_moved(hash)) << "another conversation may just be getting the file";
+  t.options.marker_kept = seconds(-1);
+  t.look();
+  EXPECT_TRUE(std::filesystem::is_empty(t.folder / "files/" + absl::BytesToHexString(hash.substr(0, 1))));
+  EXPECT_EQ((*t.files.objects->open({shard, hash, 4, RaftIndex(5)}))->read(0, 4).value(), "hola") << "it was put again";
+  EXPECT_EQ((*t.files.objects->open({shard, hash, 4, RaftIndex()}))->read(0, 4).value(), "hola");
+}
+
+TEST(FileMover, a_row_that_comes_after_the_marker_has_gone_gets_the_file_from_another_rows_object) {
+  Moving t;
+  t.options.marker_kept = seconds(-1);
+  const std::string hash = t.keep("hola");
+  t.store_row(hash, 4, 2, 5);
+  t.raise_level();
+  t.look();
+  t.commit_records();
+  t.look();
+  ASSERT_FALSE(t.files.blobs->has(hash) || t.files.blobs->has_moved(hash));
+  EXPECT_FALSE(t.rows.needs_local_file(hash));
+  t.store_row(hash, 4, 3, 6);
+  EXPECT_TRUE(t.rows.needs_local_file(hash));
+  const FileMover mover(t.files, t.rows, t.options);
+  EXPECT_TRUE(mover.bring_back(hash));
+  EXPECT_TRUE(t.comes_back(hash));
+}
+
+TEST(FileMover, the_marker_of_an_earlier_version_goes_once_its_row_records_the_move) {
+  Moving t;
+  t.options.marker_kept = seconds(-1);
+  const std::string hash = t.keep("hola");
+  t.store_row(hash, 4, 2, 5);
+  t.look();
+  t.raise_level();
+  t.look();
+  EXPECT_TRUE(t.files.blobs->has_moved(hash));
+  t.commit_records();
+  t.look();
+  EXPECT_FALSE(t.files.blobs->has_moved(hash));
+  EXPECT_EQ(t.objects->gets, 0);
+}
+
+TEST(ObjectAudit, a_share_of_a_large_shard_is_listed_and_its_losses_are_found) {
+  Moving t;
+  WriteBatch batch = storage::testing::applied(shard.value(), 9, 1);
+  state::Blob blob;
+  blob.set_size_bytes(4);
+  blob.set_stored_index(5);
+  blob.set_is_moved(true);
+  const auto hash_of = [](int number) {
+    return static_cast<char>(number) + absl::StrCat(absl::Dec(number, absl::kZeroPad20), "12345678901");
+  };
+  for (int number = 0; number < 256 * 40; ++number) {
+    batch.put(keys::blob(shard, hash_of(number), Moving::conversation(2)), blob.SerializeAsString());
+    if (number != 7) t.objects->all[t.name(hash_of(number), 5)] = "hola";
+  }
+  t.store->store().write(batch);
+  const auto no_backup = [](const FileRow&, const FileSink&) { return absl::NotFoundError("no backup"); };
+  ObjectAudit audit(t.files, t.rows, {[](std::size_t, ShardId) { return true; }, no_backup});
+  const auto pay = [](std::uint64_t) { return true; };
+  ASSERT_TRUE(audit.run_share({8, 9}, pay).ok());
+  EXPECT_EQ(t.objects->listed, 80U);
+  EXPECT_EQ(audit.lost(), 0U);
+  ASSERT_TRUE(audit.run_share({7}, pay).ok());
+  EXPECT_EQ(audit.lost(), 1U);
 }
 
 TEST(FileMover, a_file_stays_while_it_is_young_or_the_store_is_away_or_keeps_something_else) {

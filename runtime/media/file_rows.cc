@@ -21,10 +21,7 @@ std::string FileRows::page(const storage::ReadSnapshot& snapshot, std::size_t no
   range.rows_max = rows_max;
   const RangeResult found = stores_[node]->store().read(snapshot, range);
   for (const Row& row : found.rows) {
-    const auto key = keys::parse(row.key);
-    state::Blob blob;
-    if (!key || !blob.ParseFromString(row.value)) continue;
-    rows.push_back({node, shard, key->hash, blob.size_bytes(), RaftIndex(blob.stored_index()), blob.direct_id()});
+    if (const auto reference = media::Reference::of(row)) rows.push_back(FileRow::of(node, shard, *reference));
   }
   return found.more ? found.rows.back().key + '\0' : std::string();
 }
@@ -33,6 +30,11 @@ std::vector<ShardId> FileRows::shards(std::size_t node) const {
   std::vector<ShardId> shards = stores_[node]->store().shards();
   std::erase(shards, map_shard_of(stores_[node]->format().shards));
   return shards;
+}
+
+std::uint32_t FileRows::level(std::size_t node, ShardId shard) const {
+  const absl::StatusOr<state::Shard> numbers = stores_[node]->store().numbers(shard);
+  return numbers.ok() ? numbers->feature_level() : 0;
 }
 
 RowScan FileRows::snapshot(std::size_t node) const {
@@ -72,6 +74,10 @@ std::vector<FileRow> FileRows::of(const std::string& hash) const {
   std::vector<FileRow> rows = including_direct(hash);
   std::erase_if(rows, [](const FileRow& row) { return !row.direct_id.empty(); });
   return rows;
+}
+
+bool FileRows::needs_local_file(const std::string& hash) const {
+  return !std::ranges::all_of(of(hash), &FileRow::is_moved);
 }
 
 bool FileRows::is_named(const std::string& hash) const {

@@ -24,6 +24,12 @@ struct FileRow {
   std::uint64_t size_bytes = 0;
   RaftIndex stored;  // by that entry; 0: unknown
   std::string direct_id = {};
+  bool is_moved = false;
+  ConversationId conversation = {};
+
+  [[nodiscard]] static FileRow of(std::size_t node, ShardId shard, const media::Reference& row) {
+    return {node, shard, row.hash, row.size_bytes, row.stored, row.direct_id, row.is_moved, row.conversation};
+  }
 };
 
 // A media::ReadRows over a snapshot of a store.
@@ -45,7 +51,8 @@ class FileRows {
   explicit FileRows(std::vector<storage::NodeStore*> stores) : stores_(std::move(stores)) {}
 
   [[nodiscard]] std::size_t nodes() const { return stores_.size(); }
-  [[nodiscard]] std::vector<ShardId> shards(std::size_t node) const;  // that can have rows at that node
+  [[nodiscard]] std::vector<ShardId> shards(std::size_t node) const;         // that can have rows at that node
+  [[nodiscard]] std::uint32_t level(std::size_t node, ShardId shard) const;  // 0 without a replica
   // Reads from a snapshot of that node's store, taken now.
   [[nodiscard]] RowScan snapshot(std::size_t node) const;
   // Returns once no shard of that node's store is being replaced. The lookups below wait likewise, so only background
@@ -54,6 +61,7 @@ class FileRows {
   // All that need this file on the disk or among the moved objects, at all nodes.
   [[nodiscard]] std::vector<FileRow> of(const std::string& hash) const;
   [[nodiscard]] std::vector<FileRow> including_direct(const std::string& hash) const;
+  [[nodiscard]] bool needs_local_file(const std::string& hash) const;
   [[nodiscard]] bool is_named(const std::string& hash) const;
   // Whether a lookup finds the row that the entry `stored` created. A deletion needs more: core/media/retention.h.
   [[nodiscard]] bool has_row(std::size_t node, ShardId shard, const std::string& hash, RaftIndex stored) const;

@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
+#include "core/media/shares.h"
 #include "runtime/base/logging.h"
 #include "runtime/base/status_macros.h"
 
@@ -21,6 +22,7 @@ std::optional<StoredObject> ObjectAudit::object_for(const FileRow& row) const {
   if (!row.direct_id.empty())
     return StoredObject{row, files_.direct->name_of({row.shard, row.hash, row.size_bytes, row.direct_id})};
   if (files_.blobs->has(row.hash)) return std::nullopt;
+  if (row.is_moved) return StoredObject{row, files_.objects->name_of(row.shard, row.hash, row.stored)};
   const absl::StatusOr<storage::MovedBlob> moved = files_.blobs->moved(row.hash);
   if (!moved.ok()) return std::nullopt;  // FileKeeper reports that.
   const std::string ending =
@@ -46,14 +48,22 @@ absl::Status ObjectAudit::run(std::uint64_t read_bytes, const PayForBytes& pay) 
   budget_bytes_ = read_bytes;
   first_unread_.reset();
   for (const auto& [name, loss] : std::map(lost_)) CHASQUI_TRY(settle(loss.object, pay));
-  unremembered_ = 0;
+  const std::uint64_t unremembered_before = std::exchange(unremembered_, 0);
   for (std::size_t node = 0; node < rows_.nodes(); ++node) {
     std::vector<ShardId> shards = rows_.shards(node);
     std::ranges::sort(shards);
     for (const ShardId shard : shards) CHASQUI_TRY(check_replica(node, shard, pay));
   }
+  if (share_ && lost_.size() == remembered_losses_max) unremembered_ = std::max(unremembered_, unremembered_before);
   if (read_bytes > 0) read_from_ = first_unread_.value_or(Position());
   return absl::OkStatus();
+}
+
+absl::Status ObjectAudit::run_share(std::vector<std::uint8_t> first_bytes, const PayForBytes& pay) {
+  share_ = std::move(first_bytes);
+  absl::Status status = run(0, pay);
+  share_.reset();
+  return status;
 }
 
 absl::Status ObjectAudit::check_file(const std::string& hash, const PayForBytes& pay) {
@@ -69,18 +79,27 @@ absl::Status ObjectAudit::check_file(const std::string& hash, const PayForBytes&
 absl::Status ObjectAudit::check_replica(std::size_t node, ShardId shard, const PayForBytes& pay) {
   for (const Coverage before = coverage_;; coverage_ = before) {
     const RowScan snapshot = rows_.snapshot(node);
-    CHASQUI_TRY(check_rows(node, shard, snapshot, pay));
+    if (share_ && media::is_divided(shard, snapshot)) {
+      for (const std::uint8_t byte : *share_) CHASQUI_TRY(check_rows(node, shard, snapshot, byte, pay));
+    } else {
+      CHASQUI_TRY(check_rows(node, shard, snapshot, std::nullopt, pay));
+    }
     if (!snapshot.was_replaced(shard)) return absl::OkStatus();
     rows_.wait_for_replacement(node);
   }
 }
 
 // The rows are in the order of their hashes, so a large shard is divided by the hashes' first digits.
-absl::Status ObjectAudit::check_rows(std::size_t node, ShardId shard, const RowScan& snapshot, const PayForBytes& pay) {
+absl::Status ObjectAudit::check_rows(std::size_t node, ShardId shard, const RowScan& snapshot,
+                                     std::optional<std::uint8_t> first_byte, const PayForBytes& pay) {
+  const auto scan = [&](const std::function<void(const media::Reference&)>& visit) {
+    return first_byte ? media::scan_share(shard, *first_byte, snapshot, visit)
+                      : media::scan_references(shard, snapshot, visit).has_value();
+  };
   std::size_t count = 0;
   // The scrub reports a damaged replica, whose rows are no evidence against the bucket.
-  if (!media::scan_references(shard, snapshot, [&count](const media::Reference&) { ++count; })) return absl::OkStatus();
-  std::size_t hash_digits = 0;
+  if (!scan([&count](const media::Reference&) { ++count; })) return absl::OkStatus();
+  std::size_t hash_digits = first_byte ? 2 : 0;
   for (; count > audit_batch_rows_max; count /= 16) ++hash_digits;
 
   absl::Status status;
@@ -90,10 +109,9 @@ absl::Status ObjectAudit::check_rows(std::size_t node, ShardId shard, const RowS
     if (!status.ok()) return;
     const std::string digits = absl::BytesToHexString(row.hash).substr(0, hash_digits);
     if (std::exchange(batch_digits, digits) != digits) status = check_batch(std::exchange(batch, {}), hash_digits, pay);
-    if (auto object = object_for({node, shard, row.hash, row.size_bytes, row.stored, row.direct_id}))
-      batch.push_back(*std::move(object));
+    if (auto object = object_for(FileRow::of(node, shard, row))) batch.push_back(*std::move(object));
   };
-  if (!media::scan_references(shard, snapshot, add) && !snapshot.was_replaced(shard))
+  if (!scan(add) && !snapshot.was_replaced(shard))
     return absl::InternalError(absl::StrCat("the file references of shard ", shard.value(), " cannot be read"));
   return status.ok() ? check_batch(std::move(batch), hash_digits, pay) : status;
 }

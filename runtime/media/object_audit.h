@@ -38,6 +38,8 @@ class ObjectAudit {
   // Checks that each object is listed with its size. It also reads objects until `read_bytes` are used up, beginning
   // where the last run stopped. After an error, the remaining objects are unchecked.
   [[nodiscard]] absl::Status run(std::uint64_t read_bytes, const PayForBytes& pay);
+  // Like a run that reads nothing, but of a large shard it covers only the hashes with these first bytes.
+  [[nodiscard]] absl::Status run_share(std::vector<std::uint8_t> first_bytes, const PayForBytes& pay);
   // Reads the objects of one file, unless they are known to be lost.
   [[nodiscard]] absl::Status check_file(const std::string& hash, const PayForBytes& pay);
   void forget_unreferenced();
@@ -57,7 +59,7 @@ class ObjectAudit {
   [[nodiscard]] bool is_referenced(const StoredObject& object) const;
   [[nodiscard]] absl::Status check_replica(std::size_t node, ShardId shard, const PayForBytes& pay);
   [[nodiscard]] absl::Status check_rows(std::size_t node, ShardId shard, const RowScan& snapshot,
-                                        const PayForBytes& pay);
+                                        std::optional<std::uint8_t> first_byte, const PayForBytes& pay);
   // The objects are of one replica, and their hashes share the first `hash_digits` hexadecimal digits.
   [[nodiscard]] absl::Status check_batch(std::vector<StoredObject> objects, std::size_t hash_digits,
                                          const PayForBytes& pay);
@@ -67,8 +69,9 @@ class ObjectAudit {
   const FileStore& files_;
   const FileRows& rows_;
   const Owner owner_;
-  std::map<std::string, Loss> lost_;  // by name; bounded
-  std::uint64_t unremembered_ = 0;    // further losses
+  std::map<std::string, Loss> lost_;                // by name; bounded
+  std::uint64_t unremembered_ = 0;                  // further losses
+  std::optional<std::vector<std::uint8_t>> share_;  // of this run
   Coverage coverage_;
   std::uint64_t budget_bytes_ = 0;
   Position read_from_;

@@ -10,6 +10,8 @@
 #include "core/base/text.h"
 #include "net/clock.h"
 #include "runtime/base/logging.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/media/s3/object_listing.h"
 
 namespace chasqui {
 namespace {
@@ -25,10 +27,12 @@ constexpr Duration told_each = seconds(10);  // so that who asks again and again
 
 }  // namespace
 
-ObjectFiles::ObjectFiles(std::unique_ptr<ObjectStore> store, const storage::BlobFiles& blobs, std::string folder)
+ObjectFiles::ObjectFiles(std::unique_ptr<ObjectStore> store, const storage::BlobFiles& blobs, std::string folder,
+                         std::string begin)
     : store_(std::move(store)),
       blobs_(blobs),
       folder_(std::move(folder)),
+      begin_(std::move(begin)),
       readers_(object_readers_max, reads_waiting_max),
       returners_(1, returns_waiting_max) {}
 
@@ -52,6 +56,36 @@ std::shared_ptr<const storage::BlobReader> ObjectFiles::reader(const std::string
     return found.status();
   };
   return std::make_shared<const storage::BlobReader>(read, absl::BytesToHexString(hash), blob->sums);
+}
+
+std::string ObjectFiles::folder_of(ShardId shard) const {
+  return absl::StrCat(begin_, shard.value(), "/");
+}
+
+std::string ObjectFiles::name_of(ShardId shard, const std::string& hash, RaftIndex stored) const {
+  return absl::StrCat(folder_of(shard), absl::BytesToHexString(hash), "/", stored.value());
+}
+
+absl::StatusOr<storage::BlobSums> ObjectFiles::read_sums(const std::string& name, std::uint64_t size_bytes) {
+  CHASQUI_ASSIGN(text, store_->get(name, size_bytes, storage::BlobSums::text_bytes(size_bytes)));
+  absl::StatusOr<storage::BlobSums> sums = storage::BlobSums::parse(text);
+  if (sums.ok() && sums->size_bytes == size_bytes) return sums;
+  return absl::DataLossError(absl::StrCat("the object ", name, " is damaged"));
+}
+
+absl::StatusOr<std::shared_ptr<const storage::BlobReader>> ObjectFiles::open(const MovedFile& file) {
+  std::string name = name_of(file.shard, file.hash, file.stored);
+  if (!file.stored) {
+    const std::string folder = name.substr(0, name.rfind('/') + 1);
+    name.clear();
+    CHASQUI_TRY(list_objects(*store_, folder, [&](const std::string& found, auto) {
+      name = folder + found;
+      return false;
+    }));
+    if (name.empty()) return absl::NotFoundError("the object store has no copy of the file");
+  }
+  CHASQUI_ASSIGN(sums, read_sums(name, file.size_bytes));
+  return reader(file.hash, {std::move(sums), {name}});
 }
 
 void ObjectFiles::suspect(const std::string& hash, const absl::Status& read) {
@@ -126,13 +160,13 @@ absl::StatusOr<ObjectFiles::Piece> ObjectFiles::fetch(const std::string& hash, c
   return why;
 }
 
-void ObjectFiles::bring_back(const std::string& hash, std::function<void()> then) {
+void ObjectFiles::bring_back(const std::string& hash, std::function<void()> then, std::optional<MovedFile> source) {
   {
     const std::lock_guard lock(mutex_);
     if (!returning_.insert(hash).second) return;
   }
-  const bool is_taken = returners_.submit([this, hash, then = std::move(then)] {
-    const bool is_here = return_now(hash);
+  const bool is_taken = returners_.submit([this, hash, then = std::move(then), source = std::move(source)] {
+    const bool is_here = return_now(hash, source);
     {
       const std::lock_guard lock(mutex_);
       returning_.erase(hash);
@@ -145,8 +179,9 @@ void ObjectFiles::bring_back(const std::string& hash, std::function<void()> then
 }
 
 // Goes on where an earlier one was interrupted.
-bool ObjectFiles::return_now(const std::string& hash) {
-  const std::shared_ptr<const storage::BlobReader> from = reader(hash);
+bool ObjectFiles::return_now(const std::string& hash, const std::optional<MovedFile>& source) {
+  std::shared_ptr<const storage::BlobReader> from = reader(hash);
+  if (!from && source && !blobs_.has(hash)) from = open(*source).value_or(nullptr);
   if (!from) return blobs_.has(hash);
   const auto part = storage::PartialBlob::open(absl::StrCat(folder_, "/", absl::BytesToHexString(hash), ".returned"));
   absl::Status status = part.status();

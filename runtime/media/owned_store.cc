@@ -9,6 +9,7 @@
 #include "net/clock.h"
 #include "net/peer/checked_message.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/media/s3/object_listing.h"
 #include "storage/format.h"
 
 namespace chasqui {
@@ -40,13 +41,23 @@ absl::StatusOr<identity::BucketClaim::Found> OwnedStore::find() {
   if (identity::Claim claim; bytes.ok() && parse_with_checksum(*bytes, claim))
     found.claim = identity::parse_claim(claim.SerializeAsString());
   if (!found.claim) {
-    CHASQUI_ASSIGN(page, store_->list(options_.folder, ""));  // The names of attachments sort before owner/.
-    found.is_empty = page.names.empty() ? !page.is_truncated
-                                        : page.names.front().starts_with(options_.folder + identity::owner_folder);
+    found.is_empty = true;
+    CHASQUI_TRY(list_objects(*store_, options_.folder, [&](const std::string& first, auto) {
+      found.is_empty = first.starts_with(identity::owner_folder);  // The names of attachments sort before owner/.
+      return false;
+    }));
   }
-  CHASQUI_ASSIGN(leases, store_->list(leases_folder_, ""));
-  for (const std::string& name : leases.names) {
-    if (name.starts_with(leases_folder_)) found.leases.push_back(name.substr(leases_folder_.size()));
+  constexpr std::size_t leases_max = 1'000;
+  CHASQUI_TRY(
+      list_objects(*store_, leases_folder_, [&](const std::string& name, std::optional<std::uint64_t> size_bytes) {
+        found.leases.push_back(name);
+        if (size_bytes != 1U) found.renewals[name];  // A lease of an earlier version has one byte.
+        return found.leases.size() < leases_max;
+      }));
+  for (auto& [name, renewal] : found.renewals) {
+    const absl::StatusOr<std::string> content = store_->get_all(leases_folder_ + name, 64);
+    if (!absl::IsNotFound(content.status()) && !absl::IsDataLoss(content.status())) CHASQUI_TRY(content.status());
+    renewal = content.value_or("");
   }
   return found;
 }
@@ -58,7 +69,11 @@ absl::StatusOr<identity::BucketClaim::Decision> OwnedStore::check(const identity
   own_.set_bucket(claim_.record()).IgnoreError();
   if (decision.claim)
     CHASQUI_TRY(store_->put(options_.folder + identity::bucket_claim_name, object_of(with_checksum(*decision.claim))));
-  if (!decision.lease.empty()) CHASQUI_TRY(store_->put(leases_folder_ + decision.lease, object_of("\n")));
+  if (!decision.lease.empty()) {
+    const absl::Status renewed = store_->put(leases_folder_ + decision.lease, object_of(decision.renewal));
+    if (!renewed.ok() && !absl::IsUnavailable(renewed)) claim_.lease_write_failed();
+    CHASQUI_TRY(renewed);
+  }
   for (const std::string& name : decision.removed_leases) {
     if (!store_->remove(leases_folder_ + name).ok()) break;  // The next check finds it again.
   }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/base/running_digest.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/media/s3/object_listing.h"
 #include "storage/partial_blob.h"
 
 namespace chasqui {
@@ -47,23 +48,13 @@ std::map<std::string, std::uint64_t> StoredObject::sizes_by_name() const {
 
 absl::Status subtract_listing(ObjectStore& store, const std::string& prefix,
                               std::map<std::string, std::uint64_t>& expected) {
-  constexpr std::size_t pages_max = 100'000;
-  std::string token;
-  for (std::size_t pages = 0; pages < pages_max; ++pages) {
-    const absl::StatusOr<ObjectPage> page = store.list(prefix, token);
-    if (absl::IsDataLoss(page.status())) return absl::UnavailableError(page.status().message());
-    CHASQUI_TRY(page.status());
-    for (std::size_t i = 0; i < page->names.size(); ++i) {
-      const auto found = expected.find(page->names[i]);
-      if (found != expected.end() && (page->sizes_bytes.empty() || page->sizes_bytes[i] == found->second))
-        expected.erase(found);
-    }
-    if (!page->is_truncated) return absl::OkStatus();
-    if (page->is_dead_end(token)) break;
-    token = page->next_token;
-  }
-  return absl::FailedPreconditionError(
-      "the object listing does not end; check that the store supports ListObjectsV2 continuation tokens");
+  const absl::Status status =
+      list_objects(store, prefix, [&](const std::string& name, std::optional<std::uint64_t> size_bytes) {
+        const auto found = expected.find(prefix + name);
+        if (found != expected.end() && size_bytes.value_or(found->second) == found->second) expected.erase(found);
+        return true;
+      });
+  return absl::IsDataLoss(status) ? absl::UnavailableError(status.message()) : status;
 }
 
 // A proxy in front of a store that is down can respond with 404 or a page of its own, but not with a listing.

@@ -16,6 +16,7 @@
 #include "core/shard/jobs.h"
 #include "core/shard/records.h"
 #include "net/clock.h"
+#include "runtime/cluster/cell_load.h"
 #include "runtime/cluster/copy_report.h"
 #include "runtime/config/limits_text.h"
 
@@ -36,7 +37,8 @@ ReportedFaults::Disk disk_fault(storage::DiskSpace& disk) {
   if (level == Pressure::Disk::NoWrites) return ReportedFaults::REJECTS_MESSAGES;
   if (level == Pressure::Disk::NoUploads) return ReportedFaults::REJECTS_UPLOADS;
   // This is also the threshold of ChasquiDiskFilling (packaging/prometheus/alerts.yml).
-  return disk.free_bytes() < disk.disk_bytes() / 10 ? ReportedFaults::NEARLY_FULL : ReportedFaults::HAS_SPACE;
+  const bool is_low = disk.free_bytes() < disk.disk_bytes() / 10 || disk.free_inodes() < disk.inodes() / 10;
+  return is_low ? ReportedFaults::NEARLY_FULL : ReportedFaults::HAS_SPACE;
 }
 
 // Reads the stored backlog, so the result survives restarts and leader changes, however rare the retries are.
@@ -69,7 +71,7 @@ void find_stuck_webhooks(const storage::RocksStore& store, ShardId home, std::se
 }
 
 StatusWarning disk_warning(std::uint64_t node, ReportedFaults::Disk disk) {
-  const char* extent = "less than 10 % is free";
+  const char* extent = "less than 10 % of its space or of its inodes is free";
   if (disk == ReportedFaults::REJECTS_UPLOADS) extent = "the node rejects uploads";
   if (disk == ReportedFaults::REJECTS_MESSAGES) extent = "the node rejects uploads and new messages";
   return {
@@ -106,13 +108,18 @@ struct FaultMonitor::Findings {
   ReportedFaults::Disk disk = ReportedFaults::HAS_SPACE;
   std::set<UserId> stuck_webhooks;
   std::vector<ShardCopy> copies;
+  std::map<CellId, std::uint64_t> shard_gigabytes;  // of the largest shard that is led here
 };
 
 void FaultMonitor::look() {
   const auto findings = std::make_shared<Findings>();
   // A scan seeks in every shard, so it is less frequent.
   const bool scans_webhooks = looks_++ % 3 == 0;
-  if (!scans_webhooks) findings->stuck_webhooks = stuck_webhooks_;
+  if (!scans_webhooks) {
+    findings->stuck_webhooks = stuck_webhooks_;
+    for (const auto& large : faults_.large_shards())
+      findings->shard_gigabytes[CellId(large.cell())] = large.gigabytes();
+  }
   const auto visit = [findings, scans_webhooks, placement = nodes_.placement()](Reactor& reactor) {
     std::vector<ShardId>& led = findings->shards_led.emplace_back();
     for (const ShardId id : placement->shards_at(reactor.node_id())) {
@@ -140,7 +147,12 @@ void FaultMonitor::read_stores(Findings& findings) const {
   for (std::size_t place = 0; place < nodes_.stores().size(); ++place) {
     storage::NodeStore& store = *nodes_.stores()[place];
     findings.disk = std::max(findings.disk, disk_fault(store.disk()));
-    for (const ShardId id : findings.shards_led[place]) find_stuck_webhooks(store.store(), id, findings.stuck_webhooks);
+    for (const ShardId id : findings.shards_led[place]) {
+      find_stuck_webhooks(store.store(), id, findings.stuck_webhooks);
+      const std::uint64_t bytes = store.store().approximate_bytes(keys::shard_begin(id), keys::shard_end(id));
+      std::uint64_t& largest = findings.shard_gigabytes[cell_of(id, store.format().shards)];
+      largest = std::max(largest, bytes / 1'000'000'000);
+    }
   }
 }
 
@@ -162,6 +174,12 @@ void FaultMonitor::publish(const Findings& findings) {
     flood.set_limit(std::string(limit_rows()[static_cast<std::size_t>(limit)].name));
   }
   for (const ShardCopy& copy : findings.copies) *current.add_copies() = report_copy(copy);
+  for (const auto& [cell, gigabytes] : findings.shard_gigabytes) {
+    if (!is_large_shard(gigabytes)) continue;
+    ReportedFaults::LargeShard& large = *current.add_large_shards();
+    large.set_cell(static_cast<std::uint32_t>(cell.value()));
+    large.set_gigabytes(gigabytes);
+  }
   stuck_webhooks_ = findings.stuck_webhooks;
   flooding_users_ = findings.floods.size();
   if (current.SerializeAsString() == faults_.SerializeAsString()) return;

@@ -169,7 +169,7 @@ class OfflineCheck {
         state::Blob blob;
         const bool is_direct = blob.ParseFromString(row.value) && !blob.direct_id().empty();
         if (!is_direct && files_.has(key->hash)) continue;
-        if (is_direct || files_.moved(key->hash).ok()) {
+        if (is_direct || blob.is_moved() || files_.moved(key->hash).ok()) {
           ++in_bucket_;
         } else {
           problem(absl::StrCat(name, "the attachment ", absl::BytesToHexString(key->hash),

@@ -50,7 +50,7 @@ absl::Status ProcessNodes::open_files() {
     auto owned = std::make_unique<OwnedStore>(
         *std::move(objects), *identity_,
         OwnedStore::Options{bucket.origin + bucket.path, objects_folder(), plan_.process, milliseconds(period_ms)});
-    files_.objects = std::make_unique<ObjectFiles>(std::move(owned), *files_.blobs, files_.pulled);
+    files_.objects = std::make_unique<ObjectFiles>(std::move(owned), *files_.blobs, files_.pulled, objects_folder());
     std::optional<ClientAccess> access;
     if (const auto address = direct_address(config_)) access = {*address, config_.direct_url_rewrites_host};
     files_.direct = std::make_unique<DirectObjects>(*files_.objects, objects_folder(), std::move(access));
@@ -69,8 +69,9 @@ void ProcessNodes::begin_to_keep_files() {
   }
   file_rows_ = std::make_unique<FileRows>(std::move(stores));
   if (files_.objects) {
-    FileMover::Options options{objects_folder(), plan_.nodes, &placement_, config_.keep_local_h,
-                               config_.keep_objects_h};
+    FileMover::Options options{plan_.nodes, &placement_, config_.keep_local_h, config_.keep_objects_h};
+    options.marker_kept = std::clamp(limit_ms(config_.limits.file_sweep_ms), seconds(10), options.marker_kept);
+    options.record = [this](std::size_t node, BlobsMoved moved) { reactors_[node]->tell(std::move(moved)); };
     file_mover_ = std::make_unique<FileMover>(files_, *file_rows_, std::move(options));
     files_.objects->on_missing_object([this](const std::string& hash) { return file_mover_->learn(hash).ok(); });
   }

@@ -15,6 +15,7 @@
 #include "runtime/cluster/peer_exchange.h"
 #include "runtime/config/object_config.h"
 #include "runtime/json_api/integrations.h"
+#include "runtime/media/file_rows.h"
 #include "storage/quarantine.h"
 
 namespace chasqui {
@@ -89,7 +90,8 @@ Reactor::Reactor(const Config& config, NodeSeat seat, storage::NodeStore& store,
           store, [this](Input done) { post(std::move(done)); }, failed_),
       blob_puller_(io_, files,
                    {seat_.node, [this](PeerSend send) { node_.route(peer_sends_.emplace_back(std::move(send))); },
-                    [this](const std::string& hash) { inputs_.emplace_back(BlobHere{hash}); }}),
+                    [this](const std::string& hash) { inputs_.emplace_back(BlobHere{hash}); }, std::chrono::seconds(5),
+                    [&store](const std::string& hash) { return FileRows({&store}).needs_local_file(hash); }}),
       file_requests_(io_, server_, files, blob_puller_,
                      [this](FileCall call) { inputs_.emplace_back(std::move(call)); },
                      {seat_.node, [this](NodeId node) { return node_.is_peer(node); },

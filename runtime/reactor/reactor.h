@@ -119,6 +119,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   void want(BlobWanted wanted);    // any thread
   void tell(ClusterMapKept kept);  // these three likewise
   void tell(BlobsHere here);
+  void tell(BlobsMoved moved);
   void tell(ArchiveProgress progress) { post(std::move(progress)); }
 
   // On its own thread.

@@ -194,6 +194,8 @@ boost::json::object Reactor::stats() {
   stats["store_stalled_ms"] = pressure_watch_.stalled_ms();
   stats["compaction_pending_bytes"] = store_.store().compaction_pending_bytes();
   stats["limits"] = config_.limits_profile;
+  stats["disk_inodes"] = store_.disk().inodes();
+  stats["disk_free_inodes"] = store_.disk().free_inodes();
   stats["disk_free_bytes"] = store_.disk().free_bytes();
   stats["disk_bytes"] = store_.disk().disk_bytes();
   add_watch(stats);

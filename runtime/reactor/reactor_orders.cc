@@ -24,6 +24,10 @@ void Reactor::tell(BlobsHere here) {
   post(here);
 }
 
+void Reactor::tell(BlobsMoved moved) {
+  post(std::move(moved));
+}
+
 // Cluster operations bypass the core, whose scheduler would refuse them under load and limit their time.
 void Reactor::submit_operator_call(ApiCall call) {
   const api::Route& route = api::routes()[call.operation];

@@ -263,6 +263,13 @@ log::Command CommandMaker::blob(UserId user, const Numbers& draw) const {
     return command;
   }
   for (const auto& [named, known] : shard_.model().blobs()) {
+    if (draw[5] % 3 == 0) {
+      log::MovedBlob& moved = *command.mutable_move_blobs()->add_blobs();
+      moved.set_conversation(named.first.str());
+      moved.set_hash(named.second);
+      moved.set_stored_index(known.stored_index.value() + (draw[5] % 4 == 3 ? 1 : 0));
+      continue;
+    }
     const std::int64_t ends_ms = shard_.model().names(named.first, named.second).ends_ms;
     log::DueBlob& due = *command.mutable_forget_blobs()->add_blobs();
     due.set_conversation(named.first.str());

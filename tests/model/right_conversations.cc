@@ -50,7 +50,8 @@ class Comparison {
     }
     group_ = row_of<state::Group>(store_, keys::group(here, id_));
     sim::RowsRight judge(model_);
-    judge.see(0, sim::RowsFound{0, id_, &*header_, group_ ? &*group_ : nullptr, &events});
+    const auto floor = row_of<state::Floor>(store_, keys::floor(here, id_));
+    judge.see(0, sim::RowsFound{0, id_, &*header_, group_ ? &*group_ : nullptr, &events, floor ? &*floor : nullptr});
     return judge.violations().empty() ? "" : judge.violations().front().what;
   }
 

@@ -169,7 +169,8 @@ class Writer {
     for (std::size_t i = 0; i < conversation.events.size(); ++i) {
       const sim::Model::Event& event = conversation.events[i];
       const Seq seq(i + 1);
-      rows_[keys::event(here, id, seq)] = "";
+      if (!model_.is_deleted(id, seq)) rows_[keys::event(here, id, seq)] = "";
+      if (conversation.floor != 0) rows_[keys::floor(here, id)] = "";
       const bool ends = event.expires_ms > 0 && !event.erased && event.about_kind != client::About::EDIT;
       if (ends) rows_[keys::expiry(here, event.expires_ms, id, seq)] = marker;
       if (ends) ++expiries_;
@@ -211,6 +212,7 @@ class Writer {
       row.set_names(names.count);
       row.set_expires_ms(names.ends_ms);
       row.set_stored_index(shard_.blob_stored(id, hash).value());
+      row.set_is_moved(blob.is_moved);
       put(keys::blob(here, hash, id), row);
       if (names.ends_ms == 0) continue;
       rows_[keys::unnamed_blob(here, names.ends_ms, hash, id)] = marker;
@@ -283,6 +285,7 @@ std::string known_part(keys::Kind kind, const std::string& bytes) {
         }
         row = std::move(known);
       });
+    case keys::Kind::Floor:
     case keys::Kind::Event:
     case keys::Kind::Group: return "";
     case keys::Kind::GroupMarks: return without<state::GroupMarks>(bytes, [](auto& row) { row.clear_steps(); });

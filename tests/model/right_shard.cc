@@ -108,6 +108,9 @@ shard::Reply RightShard::answer(const log::Command& command) {
       if (!model_.blobs().contains(key)) blobs_stored_[key] = index_;  // a row that goes and comes back is another one
       break;
     }
+    case log::Command::kMoveBlobs:
+      if (level() < levels::moved_blobs) return refused(client::UNIMPLEMENTED);
+      break;
     case log::Command::kScrub:
     case log::Command::kEraseGroup:
     case log::Command::kApplyRetention:

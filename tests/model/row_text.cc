@@ -38,6 +38,7 @@ std::unique_ptr<google::protobuf::Message> message_of(keys::Kind kind) {
     case keys::Kind::UnnamedBlob: return nullptr;
     case keys::Kind::Blob: return std::make_unique<state::Blob>();
     case keys::Kind::Group: return std::make_unique<state::Group>();
+    case keys::Kind::Floor: return std::make_unique<state::Floor>();
     case keys::Kind::GroupMarks: return std::make_unique<state::GroupMarks>();
     case keys::Kind::Former: return std::make_unique<state::FormerMember>();
     case keys::Kind::Sender: return std::make_unique<state::SenderRow>();

@@ -115,6 +115,7 @@ Query history_query(const Call& call, const ConversationId& conversation, Seq af
   frame.mutable_history()->set_after_seq(after.value());
   frame.mutable_history()->set_limit(limit);
   frame.mutable_history()->set_newest(newest);
+  frame.mutable_history()->set_sparse(true);
   return frame_query(call, shard_of(conversation, call.shards()), frame);
 }
 

@@ -1,7 +1,4 @@
-// The retention period, and the jobs that erase old messages and expired records.
-//
-// Shard 0 holds the period. A leader reads it again before each erasure, and erases nothing while it cannot. If
-// clients erase too, each sweep also sets the cutoff that the node tells its clients.
+// The routes of the retention period, which shard 0 holds, and the job that removes expired records.
 #include <algorithm>
 #include <array>
 
@@ -9,9 +6,9 @@
 #include "core/api/access_log.h"
 #include "core/api/entry_points.h"
 #include "core/api/handlers.h"
+#include "core/api/moderation/retention_sweep.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
-#include "core/base/check.h"
 #include "core/base/levels.h"
 #include "core/shard/about.h"
 
@@ -20,38 +17,6 @@ namespace {
 
 constexpr std::array<Table, 5> expiring_tables{Table::Requests, Table::FileGrants, Table::Invitations, Table::Issued,
                                                Table::ResolvedReports};
-
-std::string retention_key() {
-  return shard::record_key(ShardId(0), Table::Settings, shard::retention_setting);
-}
-
-std::string conversations_prefix(ShardId shard) {
-  return keys::shard_begin(shard) + 'C';
-}
-
-std::string after_conversation(const keys::Parsed& key) {
-  return keys::prefix_end(conversations_prefix(key.shard) + key.conversation.str());
-}
-
-Task<records::Record> retention_setting(Call& call) {
-  const std::string row = co_await get_row(call, retention_key());
-  co_return decode<records::Record>(row);
-}
-
-Task<std::int64_t> retention_ms(Call& call) {
-  const records::Record setting = co_await retention_setting(call);
-  co_return std::int64_t{setting.retention_s()} * 1'000;
-}
-
-// Returns the period. Clients get a moment instead, so that their clocks do not matter.
-Task<std::int64_t> publish_client_cutoff(Call& call, ShardId shard) {
-  const records::Record setting = co_await retention_setting(call);
-  const std::int64_t period_ms = std::int64_t{setting.retention_s()} * 1'000;
-  const bool erases = setting.erases_on_clients() && period_ms != 0;
-  call.context.client_cutoffs_ms[shard] =
-      erases ? std::max<std::int64_t>(call.context.erasure_time.ms - period_ms, 0) : 0;
-  co_return period_ms;
-}
 
 Task<> check_erasure_on_clients(Call& call, const Retention& request) {
   if (!request.erase_on_clients()) co_return;
@@ -74,31 +39,10 @@ std::vector<Query> wake_sweeps(const wire::Cells& cells, const records::Record& 
   return queries;
 }
 
-// Returns false if the period has changed.
-Task<bool> sweep_conversation(Call& call, const keys::Parsed& key, std::int64_t period_ms) {
-  CHASQUI_ASSERT(period_ms > 0, "a period of 0 turns retention off, and must not erase everything");
-  const std::int64_t before_ms = call.context.erasure_time.ms - period_ms;
-  for (;;) {
-    co_await call.sleep(10);  // leaves the disk and the log to live traffic
-    const std::string header_row = co_await get_row(call, keys::header(key.shard, key.conversation));
-    const auto header = decode<state::Header>(header_row);
-    if (header.retention_seq() >= header.head()) co_return true;
-    const std::string oldest =
-        co_await get_row(call, keys::event(key.shard, key.conversation, Seq(header.retention_seq() + 1)));
-    if (decode<client::Event>(oldest).time_ms() >= before_ms) co_return true;
-    const std::int64_t current_ms = co_await retention_ms(call);
-    if (current_ms != period_ms) co_return false;
-    Query query(key.shard);
-    query.body.mutable_command()->mutable_apply_retention()->set_conversation(key.conversation.str());
-    query.body.mutable_command()->mutable_apply_retention()->set_before_ms(before_ms);
-    co_await call.ask(std::move(query));
-  }
-}
-
 void count_erasable(const peer::ApiRows& page, std::int64_t before_ms, Scan& scan, RetentionPreview& counts) {
   for (const peer::StateRow& row : page.rows()) {
     const auto key = keys::parse(row.key());
-    if (!key) continue;
+    if (!key || key->kind == keys::Kind::Floor) continue;
     const auto event = key->kind == keys::Kind::Event ? decode<client::Event>(row.value()) : client::Event();
     if (event.seq() == 0 || event.time_ms() >= before_ms) {
       scan.skip_to(after_conversation(*key));
@@ -138,6 +82,8 @@ Task<> set_retention(Call& call, const Retention& request, Retention& response) 
   // This only makes the shards notice the change sooner.
   if (request.period_s() != 0 || previous.erases_on_clients())
     co_await call.try_ask_all(wake_sweeps(call.cells().founded(), record));
+  if (previous.retention_s() != 0 && (request.period_s() == 0 || request.period_s() > previous.retention_s()))
+    co_await call.sleep(retention_cached_ms);
   response.set_period_s(request.period_s());
   if (request.erase_on_clients()) response.set_erase_on_clients(true);
 }
@@ -160,32 +106,6 @@ Task<> preview_retention(Call& call, const RetentionPreviewRequest& request, Ret
       const peer::ApiRows page = co_await scan.next(call);
       count_erasable(page, before_ms, scan, response);
     }
-  }
-}
-
-Task<> enforce_retention(Call& call, ShardId shard) {
-  constexpr std::int64_t day_ms = std::int64_t{24} * 3'600'000;
-  const std::string marker = co_await get_row(call, shard::record_key(shard, Table::Settings, shard::sweep_setting));
-  if (marker.empty()) co_return;
-  // A shard is woken before the period is stored, and the second wake-up may be lost. It therefore polls soon after.
-  constexpr std::int64_t pause_ms_min = 2'000;
-  std::int64_t poll_ms = pause_ms_min;
-  for (;;) {
-    const std::int64_t period_ms = co_await publish_client_cutoff(call, shard);
-    Scan scan(conversations_prefix(shard), 1);
-    while (period_ms != 0 && !scan.is_done()) {
-      const peer::ApiRows page = co_await scan.next(call);
-      const auto key = page.rows().empty() ? std::nullopt : keys::parse(page.rows(0).key());
-      if (!key) continue;
-      scan.skip_to(after_conversation(*key));
-      const bool is_current = co_await sweep_conversation(call, *key, period_ms);
-      if (!is_current) break;
-    }
-    const std::int64_t pause_ms = period_ms == 0 ? poll_ms : std::clamp(period_ms / 24, pause_ms_min, day_ms);
-    CHASQUI_ASSERT(pause_ms >= pause_ms_min && pause_ms <= day_ms, "sweeps pause, but for at most a day");
-    const MonoTime next = call.now().mono + milliseconds(pause_ms);
-    co_await call.sleep_until_woken(next);
-    poll_ms = call.now().mono < next ? pause_ms_min : std::min(2 * poll_ms, day_ms / 24);
   }
 }
 

@@ -42,16 +42,17 @@ bool ScanCheck::has_skipped(const Store& store, const Scan& scan, const RangeRes
   state::Header header;
   state::Shard numbers;
   if (!(is_of_events ? header.ParseFromString(bounds_row) : numbers.ParseFromString(bounds_row))) return false;
-  const std::uint64_t first = std::max(scan.begin.number, numbers.feed_cursor() + 1);
+  const std::uint64_t first =
+      std::max(scan.begin.number, (is_of_events ? header.floor_seq() : numbers.feed_cursor()) + 1);
   const std::uint64_t last = std::min(scan.end - 1, is_of_events ? header.head() : numbers.feed_last());
 
   auto row = found.rows.begin();
   for (std::uint64_t i = 0; first <= last && i <= last - first && i < numbers_checked_max; ++i) {
-    if (row == found.rows.end() && found.more) break;
     const std::uint64_t number = scan.backwards ? last - i : first + i;
     const std::string key = is_of_events ? keys::event(scan.begin.shard, scan.begin.conversation, Seq(number))
                                          : keys::feed(scan.begin.shard, RaftIndex(number));
     while (row != found.rows.end() && (scan.backwards ? row->key > key : row->key < key)) ++row;
+    if (row == found.rows.end() && found.more) break;
     if (row != found.rows.end() && row->key == key) {
       ++row;
     } else if (store.get(key)) {

@@ -22,6 +22,7 @@ constexpr std::uint64_t mib = 1024 * 1024;
 constexpr Duration asked_again_within = seconds(60);  // by who waits for a blob to be stored; then it is given up
 constexpr std::size_t askers_max = 16;                // the last ones: the others have given up
 constexpr std::size_t wanted_max = 4'096;
+constexpr std::size_t moves_asked_max = 64;  // The owner repeats the others later.
 
 const ConversationId& conversation_of(const FileCall& call) {
   return std::visit([](const auto& body) -> const ConversationId& { return body.conversation; }, call.body);
@@ -142,6 +143,7 @@ void Files::answered(Now now, CallId id, Outcome& what, Outputs& out) {
   if (granted == nullptr) return refuse(id, client::INTERNAL, "another node sent an unexpected response", out);
   FileAnswer yes{id, 0, "", 0, granted->size_bytes, {}};
   yes.direct_id = granted->direct_id;
+  yes.moved_index = granted->moved_index;
   yes.time_corrected_ms = granted->time_corrected_ms;
   yes.allows_direct = node_.agreed_level() >= levels::direct_blobs;
   if (std::holds_alternative<DownloadCall>(call->body)) {
@@ -364,6 +366,22 @@ void Files::here(Now now, const std::string& hash, Outputs& out) {
   }
 }
 
+void Files::moved(Now now, const BlobsMoved& in, Outputs& out) {
+  const Shard* shard = shards_.find(in.shard);
+  if (shard == nullptr || shard->machine.level() < levels::moved_blobs || moves_asked_ == moves_asked_max) return;
+  log::Command command;
+  for (const BlobsMoved::Blob& blob : in.blobs) {
+    log::MovedBlob& moved = *command.mutable_move_blobs()->add_blobs();
+    moved.set_conversation(blob.conversation.str());
+    moved.set_hash(blob.hash);
+    moved.set_stored_index(blob.stored.value());
+  }
+  if (!command.has_move_blobs()) return;
+  ++moves_asked_;
+  const auto then = [this](Now, Outcome&, Outputs&) { --moves_asked_; };
+  node_.ask_shard(now, in.shard, now.mono + limit_ms(config_.limits.deadline_ms_max), {std::move(command), then}, out);
+}
+
 // Whoever was not among the majority takes it from those who were.
 void Files::applied(const Shard& shard, const shard::Applied& applied, Outputs& out) const {
   for (const shard::Consequence& consequence : applied.consequences) {
@@ -378,6 +396,7 @@ void Files::applied(const Shard& shard, const shard::Applied& applied, Outputs& 
 void Files::check_invariants() const {
   CHASQUI_ASSERT(calls_.size() <= config_.limits.calls_max, "one more is refused");
   CHASQUI_ASSERT(gathered_.size() <= config_.limits.blobs_gathered_max, "likewise");
+  CHASQUI_ASSERT(moves_asked_ <= moves_asked_max, "the owner repeats the others");
   CHASQUI_ASSERT(wanted_.size() <= wanted_max, "the others are offered again");
   for (const auto& [key, blob] : gathered_) {
     CHASQUI_ASSERT(shards_.led(std::get<ShardId>(key)) != nullptr, "a leader asks who holds a file");

@@ -47,6 +47,7 @@ class Files {
   // At each replica.
   void offered(NodeId leader, const peer::BlobOffer& blob, Outputs& out);
   void here(Now now, const std::string& hash, Outputs& out);
+  void moved(Now now, const BlobsMoved& in, Outputs& out);
   void applied(const Shard& shard, const shard::Applied& applied, Outputs& out) const;
 
   [[nodiscard]] std::size_t calls() const { return calls_.size(); }
@@ -98,6 +99,7 @@ class Files {
   HashIndex<CallId, FileCall> calls_;
   gateway::BucketTable<UserId> uploads_;                // in MiB
   gateway::BucketTable<ConversationId> conversations_;  // likewise, at the leader of their shard
+  std::size_t moves_asked_ = 0;
   std::map<Key, Gathered> gathered_;
   std::map<std::string, std::set<std::pair<NodeId, ShardId>>> wanted_;  // by hash: by which leaders
   std::map<ShardId, NodeId> all_asked_by_;  // which leader asks whether all files of a shard are here

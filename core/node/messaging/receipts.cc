@@ -48,6 +48,14 @@ std::map<UserId, std::vector<Seq>> passed_senders(const fanout::GroupReceipts::D
   return senders;
 }
 
+// The watermarks have passed events above the first seq, up to the second.
+std::pair<Seq, Seq> passed_range(const fanout::GroupReceipts::Due& due) {
+  std::pair<Seq, Seq> range{due.moved.front().above, Seq()};
+  for (const fanout::GroupReceipts::Moved& moved : due.moved)
+    range = {std::min(range.first, moved.above), std::max(range.second, moved.to)};
+  return range;
+}
+
 // Returns what Receipts::tell_due() would read from the store, if all of it is in memory. That is usual, because the
 // watermarks have just been applied. Reading the store would force the shard's changed rows out, and wake a thread.
 std::optional<ReadDone> cached_receipt_rows(const Shard& shard, const ConversationId& group, Seq above, Seq to) {
@@ -213,12 +221,7 @@ void Receipts::tell_due(Now now, Shard& shard, Outputs& out) {
 bool Receipts::try_tell(Now now, const Shard& shard, const fanout::GroupReceipts::Due& due, Outputs& out) {
   if (groups_being_read_.contains(due.group)) return false;
   CHASQUI_ASSERT(!due.moved.empty(), "a group is due because a mark has moved");
-  Seq above = due.moved.front().above;
-  Seq to;
-  for (const fanout::GroupReceipts::Moved& moved : due.moved) {
-    above = std::min(above, moved.above);
-    to = std::max(to, moved.to);
-  }
+  const auto [above, to] = passed_range(due);
   if (const auto cached = cached_receipt_rows(shard, due.group, above, to)) {
     tell_senders(now, due, *cached, out);
     return true;
@@ -249,7 +252,8 @@ void Receipts::tell_senders(Now now, const fanout::GroupReceipts::Due& due, cons
   std::map<std::string, std::pair<client::GroupReceipts, std::vector<UserId>>> alike;
   const ShardId source = router_.of_conversation(due.group).shard;
   const auto senders = passed_senders(due, group, done.results[2]);
-  if (done.results[2].more) {  // Any other member may have sent one of the events that were not read.
+  // Any other member may have sent one of the events that were not read, or that retention has deleted.
+  if (const auto [above, to] = passed_range(due); done.results[2].rows.size() < to.value() - above.value()) {
     for (const state::Member& member : group.members()) {
       if (!senders.contains(UserId(member.user()))) losses_.lost(now, UserId(member.user()), source);
     }

@@ -143,7 +143,8 @@ void find_file(Service& node, Now now, Shard& shard, const Asker& asker, const F
                            std::ranges::find(event.blobs(), ask.query.hash()) != event.blobs().end();
         const bool is_there = names || (is_group && seq == Seq() && is_picture(done, 3, ask));
         if (!blob || !is_there) return node.refuse(then, asker, client::NOT_FOUND, no_such_file, more);
-        const FileGranted file{blob->size_bytes(), blob->direct_id()};
+        const FileGranted file{blob->size_bytes(), blob->direct_id(), 0,
+                               RaftIndex(blob->is_moved() ? blob->stored_index() : 0)};
         if (!uses_grant) return node.respond(then, asker, file, more);
         const auto granted = [&node, asker, file](Now later, bool, Outputs& last) {
           node.respond(later, asker, file, last);

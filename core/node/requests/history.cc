@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/keys.h"
+#include "core/node/requests/history_floor.h"
 #include "core/node/requests/requests.h"
 #include "core/shard/direct.h"
 #include "core/shard/gates.h"
@@ -18,49 +19,45 @@ namespace {
 constexpr std::uint64_t usual_limit = 50;
 constexpr Seq last_seq{~std::uint64_t{0}};
 
-// Which of the seqs that may be seen a page is to hold: at most `limit`, ascending, apart from each other.
-shard::VisibleRanges wanted(const shard::VisibleRanges& seen, const client::History& asked_for, std::uint64_t limit) {
-  shard::VisibleRanges all;
-  const Seq bound(asked_for.after_seq());
+std::uint64_t limit_of(const client::History& request, const Limits& limits) {
+  return std::min<std::uint64_t>(request.limit() == 0 ? usual_limit : request.limit(), limits.page_events_max);
+}
+
+// The reads for a page, in its direction. Each may fill the page, because retention leaves gaps in the others.
+std::vector<RangeRead> event_reads(ShardId shard, const ConversationId& conversation, const shard::VisibleRanges& seen,
+                                   const client::History& request, const Limits& limits) {
+  std::vector<RangeRead> reads;
+  const Seq bound(request.after_seq());
   for (shard::SeqRange range : seen) {
-    if (asked_for.newest()) {
+    if (request.newest()) {
       if (bound) range.to = std::min(range.to, Seq(bound.value() - 1));
     } else {
       range.from = std::max(range.from, bound == last_seq ? bound : bound.next());
     }
-    if (range.from <= range.to) all.push_back(range);
+    if (range.from > range.to) continue;
+    reads.push_back({keys::event(shard, conversation, range.from), keys::event(shard, conversation, range.to.next()),
+                     limit_of(request, limits), limits.page_bytes_max, request.newest()});
   }
-  if (asked_for.newest()) std::reverse(all.begin(), all.end());
-  shard::VisibleRanges page;
-  for (shard::SeqRange range : all) {
-    if (limit == 0) break;
-    const std::uint64_t count = std::min(limit, range.to.value() - range.from.value() + 1);
-    limit -= count;
-    if (asked_for.newest()) {
-      range.from = Seq(range.to.value() - count + 1);
-    } else {
-      range.to = Seq(range.from.value() + count - 1);
-    }
-    page.push_back(range);
-  }
-  return page;
+  if (request.newest()) std::reverse(reads.begin(), reads.end());
+  return reads;
 }
 
-// What lies in [from, to] and is not seen.
-void put_hidden(const shard::VisibleRanges& seen, std::uint64_t from, std::uint64_t to, client::HistoryPage& page) {
-  const auto hide = [&page](std::uint64_t first, std::uint64_t last) {
-    if (first > last) return;
-    client::SeqRange& range = *page.add_hidden();
-    range.set_from(first);
-    range.set_to(last);
-  };
-  for (const shard::SeqRange& range : seen) {
-    if (range.to.value() < from) continue;
-    if (range.from.value() > to) break;
-    if (range.from.value() > from) hide(from, range.from.value() - 1);
-    from = range.to.value() + 1;
+// Puts the events of the results from position `at` on into the page. Returns whether their ranges may have more.
+bool take_events(const ReadDone& done, std::size_t at, const client::History& request, const Limits& limits,
+                 client::HistoryPage& page) {
+  std::uint64_t bytes = 0;
+  bool is_cut = false;
+  for (; at < done.results.size() && !is_cut; ++at) {
+    for (const Row& row : done.results[at].rows) {
+      is_cut = bytes >= limits.page_bytes_max || std::cmp_equal(page.events_size(), limit_of(request, limits));
+      if (is_cut) break;
+      bytes += row.value.size();
+      if (!page.add_events()->ParseFromString(row.value)) page.mutable_events()->RemoveLast();
+    }
+    is_cut = is_cut || done.results[at].more;
   }
-  hide(from, to);
+  if (request.newest()) std::reverse(page.mutable_events()->begin(), page.mutable_events()->end());
+  return is_cut;
 }
 
 // Call after the page's head is set: a former member must not learn how far the group has gone since.
@@ -79,19 +76,7 @@ void group_events(Service& node, Now now, const Shard& shard, const RequestPtr& 
                   const shard::VisibleRanges& seen, bool is_member, Outputs& out) {
   const client::History& asked_for = request->frame.history();
   const auto conversation = ConversationId::parse(asked_for.conversation());
-  const std::uint64_t limit =
-      std::min<std::uint64_t>(asked_for.limit() == 0 ? usual_limit : asked_for.limit(), node.limits().page_events_max);
-  const shard::VisibleRanges ranges = wanted(seen, asked_for, limit);
-  std::vector<RangeRead> reads;
-  for (const shard::SeqRange& range : ranges) {
-    RangeRead events;
-    events.begin = keys::event(shard.id, *conversation, range.from);
-    events.end = keys::event(shard.id, *conversation, range.to.next());
-    events.rows_max = range.to.value() - range.from.value() + 1;
-    events.bytes_max = node.limits().page_bytes_max;
-    events.backwards = asked_for.newest();
-    reads.push_back(std::move(events));
-  }
+  std::vector<RangeRead> reads = event_reads(shard.id, *conversation, seen, asked_for, node.limits());
   const std::uint64_t last = seen.empty() ? 0 : seen.back().to.value();
   client::HistoryPage standing;  // how the conversation stands now: only for who is in it
   if (is_member) {
@@ -105,6 +90,7 @@ void group_events(Service& node, Now now, const Shard& shard, const RequestPtr& 
     }
   }
   standing.set_head(last);
+  standing.set_floor(std::min(header.floor_seq(), last));
   put_restore_points(header, shard.machine.history_epoch(), standing);
   const auto finish = [&node, request, seen, last, standing](Now then, ReadDone& done, Outputs& outputs) {
     const client::History& history = request->frame.history();
@@ -112,27 +98,10 @@ void group_events(Service& node, Now now, const Shard& shard, const RequestPtr& 
     client::HistoryPage& page = *frame.mutable_history();
     page = standing;
     page.set_conversation(history.conversation());
-    std::uint64_t bytes = 0;
-    bool is_cut = false;
-    for (const RangeResult& result : done.results) {
-      for (const Row& row : result.rows) {
-        if (bytes >= node.limits().page_bytes_max) is_cut = true;
-        if (is_cut) break;
-        bytes += row.value.size();
-        if (!page.add_events()->ParseFromString(row.value)) page.mutable_events()->RemoveLast();
-      }
-      is_cut = is_cut || result.more;
-      if (is_cut) break;
-    }
-    if (history.newest()) std::reverse(page.mutable_events()->begin(), page.mutable_events()->end());
+    const bool is_cut = take_events(done, 1, history, node.limits(), page);
     for (client::Event& event : *page.mutable_events()) forget_later(event, last);
-    const bool is_empty = page.events().empty();
-    if (!history.newest() && history.after_seq() < last) {
-      const std::uint64_t to = is_empty ? last : page.events(page.events_size() - 1).seq();
-      put_hidden(seen, history.after_seq() + 1, to, page);
-    } else if (history.newest() && !is_empty) {
-      put_hidden(seen, page.events(0).seq(), page.events(page.events_size() - 1).seq(), page);
-    }
+    const auto floor = done.results.empty() ? state::Floor() : parsed_or_empty<state::Floor>(done, 0);
+    complete_page({history, limit_of(history, node.limits()), true, seen, floor, is_cut}, page);
     for (client::Event& event : *page.mutable_events()) hide_expired(node.clock(), then, event);
     node.respond(then, request->asker, std::move(frame), outputs);
   };
@@ -140,6 +109,8 @@ void group_events(Service& node, Now now, const Shard& shard, const RequestPtr& 
     ReadDone none;
     return finish(now, none, out);
   }
+  // The floor may have risen since the header was read.
+  reads.insert(reads.begin(), RangeRead::row(keys::floor(shard.id, *conversation)));
   node.read_for(now, request->asker, std::move(reads), finish, out);
 }
 
@@ -190,30 +161,21 @@ void history(Service& node, Now now, Shard& shard, const RequestPtr& request, Ou
   if (!conversation->has_direct_member(request->user)) {
     return node.refuse(now, request->asker, client::PERMISSION_DENIED, not_a_member, out);
   }
-  RangeRead events;
-  events.rows_max =
-      std::min<std::uint64_t>(asked_for.limit() == 0 ? usual_limit : asked_for.limit(), node.limits().page_events_max);
-  events.bytes_max = node.limits().page_bytes_max;
-  events.backwards = asked_for.newest();
-  const Seq after(asked_for.after_seq());
-  const std::string end = keys::event(shard.id, *conversation, Seq(~std::uint64_t{0}));
-  if (asked_for.newest()) {
-    events.begin = keys::event(shard.id, *conversation, Seq());
-    events.end = after ? keys::event(shard.id, *conversation, after) : end;
-  } else {
-    events.begin = after == Seq(~std::uint64_t{0}) ? end : keys::event(shard.id, *conversation, after.next());
-    events.end = end;
-  }
-  const RangeRead header = RangeRead::row(keys::header(shard.id, *conversation));
+  // Placeholders fill a forward page, so its read ends early and does not cross all deleted rows.
+  const bool is_dense = !asked_for.newest() && !asked_for.sparse() && asked_for.after_seq() < last_seq.value() / 2;
+  const Seq to(is_dense ? asked_for.after_seq() + limit_of(asked_for, node.limits()) : last_seq.value() - 1);
+  std::vector<RangeRead> reads = event_reads(shard.id, *conversation, {{Seq(1), to}}, asked_for, node.limits());
+  reads.insert(reads.begin(), {RangeRead::row(keys::header(shard.id, *conversation)),
+                               RangeRead::row(keys::floor(shard.id, *conversation))});
   node.read_fresh(
-      now, shard, request->asker, {header, events},
+      now, shard, request->asker, std::move(reads),
       [&node, request, conversation = *conversation, epoch = shard.machine.history_epoch()](Now then, ReadDone& done,
                                                                                             Outputs& outputs) {
         client::ServerFrame frame;
         client::HistoryPage& page = *frame.mutable_history();
         page.set_conversation(conversation.str());
         state::Header row;
-        if (done.results.size() == 2 && !done.results[0].rows.empty() &&
+        if (done.results.size() >= 2 && !done.results[0].rows.empty() &&
             row.ParseFromString(done.results[0].rows[0].value)) {
           page.set_head(row.head());
           page.set_chain(row.chain());
@@ -223,14 +185,16 @@ void history(Service& node, Now now, Shard& shard, const RequestPtr& request, Ou
           page.set_timer_s(row.timer_s());
           if (request->frame.history().with_gate() && !conversation.is_with_oneself())
             page.set_gate(shard::gate_of(*shard::member(&row, conversation, request->user)));
-          std::vector<Row>& rows = done.results[1].rows;
-          if (request->frame.history().newest()) std::reverse(rows.begin(), rows.end());
-          for (const Row& row_of_event : rows) {
-            client::Event event;
-            if (event.ParseFromString(row_of_event.value)) {
-              *page.add_events() = shard::as_seen(std::move(event), request->user);
-            }
-          }
+          const client::History& history = request->frame.history();
+          const bool is_cut = take_events(done, 2, history, node.limits(), page);
+          for (client::Event& event : *page.mutable_events()) event = shard::as_seen(std::move(event), request->user);
+          complete_page({history,
+                         limit_of(history, node.limits()),
+                         false,
+                         {{Seq(1), Seq(row.head())}},
+                         parsed_or_empty<state::Floor>(done, 1),
+                         is_cut},
+                        page);
         }
         put_restore_points(row, epoch, page);
         for (client::Event& event : *page.mutable_events()) hide_expired(node.clock(), then, event);

@@ -66,6 +66,7 @@ class SearchRun : public std::enable_shared_from_this<SearchRun> {
   [[nodiscard]] bool take_membership(const ReadDone& done, std::size_t at) {
     const auto header = parsed<state::Header>(done, at);
     const Seq head(header ? header->head() : 0);
+    floor_ = Seq(header ? header->floor_seq() : 0);
     if (!conversation_.is_group()) {
       visible_.clear();
       if (head) visible_.push_back({Seq(1), head});
@@ -85,10 +86,10 @@ class SearchRun : public std::enable_shared_from_this<SearchRun> {
 
   // Returns the newest range of visible events between `after_seq` and `before`.
   [[nodiscard]] std::optional<shard::SeqRange> range_below(Seq before) const {
+    const Seq after = std::max(Seq(search().after_seq()), floor_);
     for (auto range = visible_.rbegin(); range != visible_.rend(); ++range) {
       const Seq to = std::min(range->to, Seq(before.value() - 1));  // 0 wraps around, and so sets no bound.
-      if (range->from <= to && Seq(search().after_seq()) < to)
-        return shard::SeqRange{std::max(range->from, Seq(search().after_seq()).next()), to};
+      if (range->from <= to && after < to) return shard::SeqRange{std::max(range->from, after.next()), to};
     }
     return std::nullopt;
   }
@@ -209,6 +210,7 @@ class SearchRun : public std::enable_shared_from_this<SearchRun> {
   ConversationId conversation_;
   std::shared_ptr<const shard::MessageQuery> query_;
   shard::VisibleRanges visible_;
+  Seq floor_;
   Seq reached_;                            // The page covers the events from here up. 0: no older event can match.
   std::vector<client::Event> candidates_;  // newest first
   client::SearchPage page_;

@@ -1,9 +1,11 @@
-// Erases the oldest messages of a conversation and releases their files, like disappearing messages.
+// Erases the oldest messages of a conversation and releases their files, like disappearing messages. A later
+// command deletes their rows.
 #include <algorithm>
 
 #include "core/base/bounds.h"
 #include "core/shard/about.h"
 #include "core/shard/commands/commands.h"
+#include "core/shard/floor.h"
 
 namespace chasqui::shard {
 
@@ -12,6 +14,7 @@ Effects apply_retention(const ShardView& view, const log::ApplyRetention& comman
   if (view.level() < levels::administration || !conversation || view.header(*conversation) == nullptr) return {};
   Effects effects;
   state::Header header = *view.header(*conversation);
+  if (view.level() >= levels::floors) raise_floor(view, *conversation, header, effects);
   const std::uint64_t last = std::min(header.head(), header.retention_seq() + bounds::expiries_per_command_max);
   for (std::uint64_t seq = header.retention_seq() + 1; seq <= last; ++seq) {
     std::optional<client::Event> event = view.event(*conversation, Seq(seq));

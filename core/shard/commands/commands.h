@@ -56,6 +56,7 @@ enum class BehindGap : std::uint8_t {
   X(Decline, decline, Leader, Skip)              \
   X(StoreBlob, store_blob, Leader, Skip)         \
   X(ForgetBlobs, forget_blobs, Leader, Skip)     \
+  X(MoveBlobs, move_blobs, Node, Skip)           \
   X(ChangeMap, change_map, Leader, Skip)         \
   X(ReplaceStores, replace_stores, Node, Skip)   \
   X(RaiseLevel, raise_level, Leader, Apply)      \

@@ -28,9 +28,10 @@ Effects erase_group(const ShardView& view, const log::EraseGroup& command) {
   Effects effects;
   state::Header header = *stored_header;
   state::Group group = *stored;
-  group.set_erased_to(std::min(header.head(), stored->erased_to() + bounds::expiries_per_command_max));
+  const std::uint64_t from = std::max(stored->erased_to(), header.floor_seq());
+  group.set_erased_to(std::min(header.head(), from + bounds::expiries_per_command_max));
   CHASQUI_ASSERT(group.erased_to() > stored->erased_to(), "each command advances the erasure");
-  for (std::uint64_t seq = stored->erased_to() + 1; seq <= group.erased_to(); ++seq) {
+  for (std::uint64_t seq = from + 1; seq <= group.erased_to(); ++seq) {
     std::optional<client::Event> event = view.event(*conversation, Seq(seq));
     if (event && has_erasable_payload(*event))
       erase_message(view, *conversation, *std::move(event), Seq(), header, effects);

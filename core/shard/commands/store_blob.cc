@@ -47,8 +47,9 @@ Effects store_blob(const ShardView& view, const log::StoreBlob& command) {
     blob.set_expires_ms(unnamed_until_ms(view.time()));
     effects.put(keys::unnamed_blob(view.shard(), blob.expires_ms(), command.hash(), *conversation), std::string("1"));
   }
+  const bool needs_copies = direct_id.empty() && !blob.is_moved();
   if (blob.names() == 0 || moves) effects.put(keys::blob(view.shard(), command.hash(), *conversation), std::move(blob));
-  if (direct_id.empty()) effects.consequences.push_back(BlobStored{command.hash(), command.size_bytes()});
+  if (needs_copies) effects.consequences.push_back(BlobStored{command.hash(), command.size_bytes()});
   return effects;
 }
 

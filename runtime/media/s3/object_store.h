@@ -2,7 +2,8 @@
 //
 // Each call waits for the network, up to its time limit: never on a reactor's thread. Errors say what a person can do:
 // Unavailable: it cannot be reached, or has too much to do: later. NotFound: there is no such object. PermissionDenied,
-// FailedPrecondition: the configuration is wrong. DataLoss: the object is not what was put there. Thread-safe.
+// FailedPrecondition: the configuration is wrong. DataLoss: the object is not what was put there. AlreadyExists: a lock
+// of the bucket forbids replacing or deleting the object. Thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -53,11 +54,6 @@ struct ObjectPage {
   std::string next_token;                       // Requests the next page if this one is truncated.
   std::vector<std::uint64_t> sizes_bytes = {};  // One for each name, or none if the store does not list them.
   std::string bucket = {};                      // The name that the store reports, if any.
-
-  // Some stores truncate a listing without a usable token. `token` is the one that requested this page.
-  [[nodiscard]] bool is_dead_end(const std::string& token) const {
-    return is_truncated && (next_token.empty() || next_token == token);
-  }
 };
 
 class ObjectStore {
@@ -80,7 +76,7 @@ class ObjectStore {
                                                         std::uint64_t bytes) = 0;
   // The whole object in one request. DataLoss if it is larger than `bytes_max`.
   [[nodiscard]] virtual absl::StatusOr<std::string> get_all(const std::string& name, std::uint64_t bytes_max) = 0;
-  // Lists the names that start with `prefix`. `token` is empty for the first page, then the previous page's next_token.
+  // One page of the names that start with `prefix`. To list them all, use object_listing.h.
   [[nodiscard]] virtual absl::StatusOr<ObjectPage> list(const std::string& prefix, const std::string& token) = 0;
   // Within the store. The copy has a neutral content type, whatever the source's is.
   virtual absl::Status copy(const std::string& from, const std::string& to, std::uint64_t size_bytes) = 0;

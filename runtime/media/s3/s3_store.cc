@@ -232,6 +232,14 @@ absl::Status S3Store::refusal(const Reply& reply) const {
   const std::string said =
       absl::StrCat("returned HTTP ", reply.status, code.empty() ? "" : " ", code, code.empty() ? "" : ": ", message);
   if (is_transient_s3_response(reply.status, code)) return away(said);
+  // These are the codes of Cloudflare R2 and of Google Cloud Storage.
+  if (code == "ObjectLockedByBucketPolicy" || absl::EqualsIgnoreCase(code, "RetentionPolicyNotMet") ||
+      code == "ObjectUnderActiveHold") {
+    return absl::AlreadyExistsError(absl::StrCat(
+        "the object store ", address_.host, " ", said,
+        "; the bucket has a lock or retention policy that forbids replacing and deleting objects, which Chasqui must "
+        "do: use a bucket without it, or one that keeps locked versions instead (see docs/operating/backup.md)"));
+  }
   if (code == "ExpiredToken" || code == "InvalidToken" || code == "TokenRefreshRequired") {
     return absl::PermissionDeniedError(
         absl::StrCat("the object store ", address_.host, " ", said,
