@@ -548,6 +548,7 @@ struct RowsFound {
   const state::Header* header = nullptr;
   const state::Group* group = nullptr;  // nullptr: none
   const std::vector<client::Event>* events = nullptr;
+  const state::Floor* floor = nullptr;
 };
 struct IndexFound {  // what a replica has stored for a user of a conversation, once all has settled
   std::uint32_t node = 0;
@@ -772,6 +773,7 @@ struct FileGiven {  // or not, says the code
   CallId call;
   client::Code code{};
   std::vector<std::uint32_t> at = {};  // nodes that are said to have it
+  RaftIndex moved_index = {};
 };
 struct UploadBegan {  // The node has the whole file, and is asked to keep it.
   std::uint32_t node = 0;
@@ -792,6 +794,7 @@ struct BlobListed {  // that a replica's rows name, once all has settled
   std::string hash = {};
   std::uint64_t names = 0;  // events that name it, as the row says
   std::string direct_id = {};
+  bool is_moved = false;
 };
 struct BlobRowMissing {  // an up-to-date replica has no row for a file of the model
   std::uint32_t node = 0;

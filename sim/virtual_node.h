@@ -135,8 +135,9 @@ struct VirtualNode {
   std::multimap<StreamId, std::string> replaced_under;  // the ends of the ranges that a stream may no longer read
   Time streams_free_at = 0;
 
-  std::set<std::string> blobs;                     // files that its disk holds, by hash; they outlive the process
-  std::set<std::string> rotten_blobs;              // of these, damaged, and nobody knows of it yet
+  std::set<std::string> blobs;         // files that its disk holds, by hash; they outlive the process
+  std::set<std::string> moved_blobs;   // It has deleted these, and still has the markers that name their objects.
+  std::set<std::string> rotten_blobs;  // of these, damaged, and nobody knows of it yet
   std::map<std::uint64_t, BlobWanted> blob_pulls;  // under way, by token
   bool has_lost_blobs = false;
 

@@ -130,7 +130,8 @@ void Kept::each_lack(const std::function<bool(const Lack&)>& told) const {
       if (!is_known && blocks_.by_user(user, conversation)) continue;
       const Seq head = is_known ? model_->last_for(conversation, user) : all;
       const Seq up_to = seen(device, conversation);
-      if (up_to < head && !told({device, conversation, up_to, head})) return false;
+      const bool has_all = up_to >= head || (is_known && !model_->next_for(conversation, user, up_to));
+      if (!has_all && !told({device, conversation, up_to, head})) return false;
     }
     return true;
   };

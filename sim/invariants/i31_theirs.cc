@@ -125,8 +125,15 @@ void Theirs::taken(const FrameTaken& fact) {
     }
   }
   if (frame.has_ack() || frame.has_typing() || frame.has_ping()) return;
-  Asked asked{frame.body_case(),       {}, {Seq(), model_.erased()}, false, false, {}, Seq(frame.history().after_seq()),
-              frame.history().newest()};
+  Asked asked{frame.body_case(),
+              {},
+              {Seq(), model_.erased()},
+              false,
+              false,
+              {},
+              Seq(frame.history().after_seq()),
+              frame.history().newest(),
+              frame.history().sparse()};
   if (const auto conversation = ConversationId::parse(conversation_of(frame))) {
     asked.conversation = *conversation;
     asked.at.head = model_.head(*conversation);
@@ -296,9 +303,12 @@ std::string Theirs::fault(const Reader& reader, const client::HistoryPage& page)
   for (const client::Event& event : page.events()) {
     if (Seq(event.seq()) <= last) return "its events do not ascend";
     last = Seq(event.seq());
-    std::string wrong = fault_of_event(model_, *conversation, reader.user, event, reader.asked.at);
+    const bool is_stand_in = event.withheld() && event.digest().empty() && !reader.asked.sparse;
+    std::string wrong = is_stand_in ? fault_of_stand_in(model_, *conversation, reader.user, event, reader.asked.newest)
+                                    : fault_of_event(model_, *conversation, reader.user, event, reader.asked.at);
     if (!wrong.empty()) return absl::StrCat("seq ", event.seq(), ": ", wrong);
   }
+  if (Seq(page.floor()) > model_.floor(*conversation)) return "its floor is too high";
   for (const std::uint64_t pin : page.pins()) {
     if (!model_.sees(*conversation, reader.user, Seq(pin))) return "it names a pin that is not for this user";
   }
@@ -327,6 +337,7 @@ std::string Theirs::left_out(const Reader& reader, const client::HistoryPage& pa
   if (page.events().empty() || (group != nullptr && group->joined(reader.user) > reader.asked.at.head)) return {};
   Seq before = reader.asked.newest ? Seq(page.events(0).seq()) : reader.asked.after;
   const auto misses = [&](Seq next) {
+    if (reader.asked.newest && !reader.asked.sparse) before = std::max(before, Seq(page.floor()));  // only anchors
     const Seq due = model_.next_for(conversation, reader.user, before);
     before = next;
     return due && due < next ? absl::StrCat("it leaves out seq ", due.value()) : std::string();
@@ -465,7 +476,9 @@ std::string Theirs::fault(const Reader& reader, const client::ReceiptsOf& receip
   const auto conversation = ConversationId::parse(receipts.conversation());
   const Seq seq(receipts.seq());
   if (!conversation || *conversation != reader.asked.conversation) return "it was asked for another conversation";
-  if (!model_.sees(*conversation, reader.user, seq)) return "that event is not for this user";
+  // Retention also deletes the fact that a message was withheld.
+  const bool is_forgotten = !conversation->is_group() && model_.is_deleted(*conversation, seq);
+  if (!model_.sees(*conversation, reader.user, seq) && !is_forgotten) return "that event is not for this user";
   for (const client::MemberReceipt& member : receipts.members()) {
     const UserId user(member.user());
     if (user == reader.user) return "it tells of the reader as of another";

@@ -38,6 +38,7 @@ class Theirs : public Invariant {
     std::string secret_hash;  // of a Hello
     Seq after;                // of a page of the history
     bool newest = false;      // likewise: what is below `after`
+    bool sparse = false;      // likewise
   };
   struct Reader {  // who hears it, and in answer to what
     UserId user;

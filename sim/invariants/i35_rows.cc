@@ -56,23 +56,35 @@ std::string RowsRight::difference(const RowsFound& rows) const {
   if (rows.group != nullptr && group != nullptr) {
     if (std::string wrong = group->difference(*rows.group); !wrong.empty()) return wrong;
   }
-  if (Seq(rows.events->size()) != model_.head(rows.conversation)) return "the number of events";
+  auto row = rows.events->begin();
+  for (Seq seq(1); seq <= model_.head(rows.conversation); seq = seq.next()) {
+    const bool is_stored = row != rows.events->end() && Seq(row->seq()) == seq;
+    if (is_stored == model_.is_deleted(rows.conversation, seq))
+      return absl::StrCat("the number of events: event ", seq.value(),
+                          is_stored ? " should be deleted" : " is missing");
+    if (is_stored) ++row;
+  }
+  if (row != rows.events->end()) return "the number of events";
   const AskedAt now{model_.head(rows.conversation), model_.erased(), true};
   for (const client::Event& event : *rows.events) {
     std::string wrong = fault_of_event(model_, rows.conversation, UserId(event.sender()), event, now);
     if (!wrong.empty()) return absl::StrCat("event ", event.seq(), ": ", wrong);
   }
-  return difference_of_chain(*rows.header, *rows.events);
+  return difference_of_chain(rows);
 }
 
 // "Each event's link is the hash of the link before and its digest"; it stands at every 64th event, and at the head.
-std::string RowsRight::difference_of_chain(const state::Header& header, const std::vector<client::Event>& events) {
+std::string RowsRight::difference_of_chain(const RowsFound& rows) const {
   std::string link(32, '\0');
-  for (const client::Event& event : events) {
-    link = std::string(view(blake2b_256(link, event.digest())));
-    if (event.chain() != (event.seq() % 64 == 0 ? link : "")) return absl::StrCat("the chain at event ", event.seq());
+  auto row = rows.events->begin();
+  for (Seq seq(1); seq <= model_.head(rows.conversation); seq = seq.next()) {
+    link = std::string(view(blake2b_256(link, model_.event(rows.conversation, seq)->digest)));
+    if (seq == model_.floor(rows.conversation) && (rows.floor == nullptr || rows.floor->chain() != link))
+      return "the chain at the floor";
+    if (model_.is_deleted(rows.conversation, seq)) continue;
+    if (row++->chain() != (seq.value() % 64 == 0 ? link : "")) return absl::StrCat("the chain at event ", seq.value());
   }
-  return header.chain() == (events.empty() ? "" : link) ? "" : "the chain";
+  return rows.header->chain() == (rows.events->empty() ? "" : link) ? "" : "the chain";
 }
 
 std::string RowsRight::difference_of_header(const RowsFound& rows) const {
@@ -81,6 +93,7 @@ std::string RowsRight::difference_of_header(const RowsFound& rows) const {
   if (header.head() != known.events.size()) return "the head";
   if (header.timer_s() != known.timer_s) return "the timer";
   if (header.retention_seq() != known.retention_seq) return "the progress of retention";
+  if (header.floor_seq() != known.floor) return "the floor";
   const auto is_same = [](std::uint64_t one, Seq other) { return one == other.value(); };
   if (!std::equal(header.pins().begin(), header.pins().end(), known.pins.begin(), known.pins.end(), is_same)) {
     return "the pins";

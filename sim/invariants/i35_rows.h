@@ -22,8 +22,7 @@ class RowsRight : public Invariant {
   // Empty: none.
   [[nodiscard]] std::string difference(const RowsFound& rows) const;
   [[nodiscard]] std::string difference_of_header(const RowsFound& rows) const;
-  [[nodiscard]] static std::string difference_of_chain(const state::Header& header,
-                                                       const std::vector<client::Event>& events);
+  [[nodiscard]] std::string difference_of_chain(const RowsFound& rows) const;
 
   const Model& model_;
 };

@@ -20,12 +20,15 @@ void Files::see(Time at, const Fact& fact) {
     for (const LoggedCommand& command : committed->entry.commands) {
       if (const auto* blob = std::get_if<LoggedBlob>(&command)) stored(at, *committed, *blob);
       const auto* due = std::get_if<LoggedDueBlob>(&command);
+      if (const auto* moved = std::get_if<LoggedMovedBlob>(&command);
+          moved != nullptr && is_moved({moved->conversation, moved->hash}))
+        stored_at_.erase({moved->conversation, moved->hash});
       if (due != nullptr && !model_.blobs().contains({due->conversation, due->hash})) {
         stored_at_.erase({due->conversation, due->hash});
       }
     }
   } else if (const auto* asked = fact.get_if<FileAsked>()) {
-    asked_[{asked->node, asked->call}] = {*asked, may_have(*asked)};
+    asked_[{asked->node, asked->call}] = {*asked, may_have(*asked), is_moved({asked->conversation, asked->hash})};
   } else if (const auto* answer = fact.get_if<FileGiven>()) {
     given(at, *answer);
   } else if (const auto* missing = fact.get_if<BlobRowMissing>()) {
@@ -34,11 +37,12 @@ void Files::see(Time at, const Fact& fact) {
   } else if (const auto* listed = fact.get_if<BlobListed>()) {
     const auto blob = model_.blobs().find({listed->conversation, listed->hash});
     const std::string direct_id = blob == model_.blobs().end() ? "" : blob->second.direct_id;
-    check(listed->direct_id == direct_id, at, [&] {
-      return absl::StrCat("node ", listed->node, " names the wrong object for a file of conversation ",
-                          listed->conversation.hex());
-    });
-    check(listed->is_here || !direct_id.empty(), at, [&] {
+    check(listed->direct_id == direct_id && listed->is_moved == is_moved({listed->conversation, listed->hash}), at,
+          [&] {
+            return absl::StrCat("node ", listed->node, " names the wrong object for a file of conversation ",
+                                listed->conversation.hex());
+          });
+    check(listed->is_here || !direct_id.empty() || listed->is_moved, at, [&] {
       return absl::StrCat("node ", listed->node, " lacks a file of conversation ", listed->conversation.hex(),
                           ", which its own rows name");
     });
@@ -52,7 +56,8 @@ void Files::see(Time at, const Fact& fact) {
 
 void Files::stored(Time at, const EntryCommitted& fact, const LoggedBlob& blob) {
   if (!model_.blobs().contains({blob.conversation, blob.hash})) return;  // not taken: of an old level
-  if (!blob.direct_id.empty()) return;  // the replicas need no copy, and keep the ones that they have
+  if (!blob.direct_id.empty() || is_moved({blob.conversation, blob.hash}))
+    return;  // the replicas need no copy, and keep the ones that they have
   const std::uint32_t shard = static_cast<std::uint32_t>(fact.entry.shard.shard.value());
   stored_at_.try_emplace({blob.conversation, blob.hash}, at);
   const auto has_it = [&](std::uint32_t node) { return held_after(node, blob.hash, at - word_counts_for); };
@@ -70,6 +75,11 @@ void Files::stored(Time at, const EntryCommitted& fact, const LoggedBlob& blob) 
     return absl::StrCat("shard ", shard, " calls a file stored that ", holders, " of its ", replicas.size(),
                         " replicas hold");
   });
+}
+
+bool Files::is_moved(const std::pair<ConversationId, std::string>& file) const {
+  const auto blob = model_.blobs().find(file);
+  return blob != model_.blobs().end() && blob->second.is_moved;
 }
 
 bool Files::held_after(std::uint32_t node, const std::string& hash, Time since) const {
@@ -143,6 +153,12 @@ void Files::given(Time at, const FileGiven& fact) {
     check(!is_known || std::ranges::is_permutation(fact.at, shape_.replicas[shard.value()]), at, [&] {
       return absl::StrCat("a file of shard ", shard.value(), " is to be looked for where that shard is not");
     });
+    if (const auto blob = model_.blobs().find({asked.fact.conversation, asked.fact.hash});
+        may && blob != model_.blobs().end()) {
+      const bool is_right =
+          fact.moved_index ? blob->second.is_moved && fact.moved_index == blob->second.stored_index : !asked.was_moved;
+      check(is_right, at, [&] { return who + " is sent to the wrong place for a file that may have moved"; });
+    }
     return check(may || asked.might_have, at, [&] { return who + " is given a file of a message that is not theirs"; });
   }
   const bool is_denied = fact.code == client::NOT_FOUND || fact.code == client::PERMISSION_DENIED;

@@ -35,6 +35,7 @@ class Files : public Invariant {
   void check_voters(Time at, const GroupChanged& fact);
   using Candidates = std::map<std::pair<ShardId, std::uint32_t>, Time>;  // when a node was assigned a new replica
   void check_promotion(Time at, ShardId shard, std::uint32_t node, Candidates& candidates);
+  [[nodiscard]] bool is_moved(const std::pair<ConversationId, std::string>& file) const;
   [[nodiscard]] bool held_after(std::uint32_t node, const std::string& hash, Time since) const;
   void given(Time at, const FileGiven& fact);
   [[nodiscard]] bool may_have(const FileAsked& asked) const;
@@ -50,6 +51,7 @@ class Files : public Invariant {
   struct Asked {
     FileAsked fact;
     bool might_have = false;  // then
+    bool was_moved = false;
   };
   std::map<std::pair<std::uint32_t, CallId>, Asked> asked_;
 };

@@ -64,7 +64,7 @@ void Restores::check_conversation(const Key& key) {
   expect(restored.restore_points_size() == 1 && restored.restore_points(0).seq() == captured.head(), key.bytes,
          "the restore point is wrong");
   expect(restored.timer_s() == captured.timer_s() && restored.retention_seq() == captured.retention_seq() &&
-             restored.messages() == captured.messages(),
+             restored.floor_seq() == captured.floor_seq() && restored.messages() == captured.messages(),
          key.bytes, "a conversation's timer, retention or count of messages has changed");
   std::vector<std::uint64_t> pins(captured.pins().begin(), captured.pins().end());
   std::erase_if(pins, [&](std::uint64_t seq) {
@@ -184,7 +184,8 @@ void Restores::check_blob(const Key& key) {
   const auto captured = row_in<state::Blob>(fact_.captured, key.bytes);
   expect(restored.size_bytes() == captured.size_bytes() && restored.stored_index() == captured.stored_index(),
          key.bytes, "a file is lost, or was not in the backup");
-  expect(restored.direct_id().empty(), key.bytes, "a file names an object of the earlier cluster");
+  expect(restored.direct_id().empty() && !restored.is_moved(), key.bytes,
+         "a file names an object of the earlier cluster");
   std::uint64_t released = 0;
   for (Seq seq(1); seq.value() <= restore_point(key.conversation) && captured.names() > 0; seq = seq.next()) {
     const std::string event = keys::event(key.shard, key.conversation, seq);

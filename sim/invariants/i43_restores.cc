@@ -30,6 +30,7 @@ void Restores::check_row(const Key& key) {
   const bool is_restored = fact_.restored->get(key.bytes).has_value();
   switch (key.kind) {
     case Header: return check_conversation(key);
+    case Floor: return expect_as_in(fact_.captured, key, "the floor of a conversation has changed");
     case Event: return check_event(key);
     case Group: return check_group(key);
     case GroupMarks: return check_group_marks(key);

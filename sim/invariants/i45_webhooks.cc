@@ -18,7 +18,7 @@ Seq Webhooks::next_due(UserId bot, const ConversationId& conversation) const {
   const auto& done = done_.at(bot);
   for (Seq seq = done.contains(conversation) ? done.at(conversation).next() : Seq(1); seq <= model_.head(conversation);
        seq = seq.next()) {
-    if (is_for_bot(bot, conversation, seq)) return seq;
+    if (is_for_bot(bot, conversation, seq) && !model_.is_deleted(conversation, seq)) return seq;
   }
   return {};
 }

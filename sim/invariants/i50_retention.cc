@@ -15,6 +15,7 @@ void RetentionPeriod::committed(const LoggedCommand& command, const EntryCommitt
   if (!has_settled_) settled_wall_ms_ = entry.wall_ms;
   const auto* retention = std::get_if<LoggedRetention>(&command);
   if (retention == nullptr) return;
+  if (model_.conversation(retention->conversation) != nullptr) swept_[retention->conversation] = entry.entry.shard;
   const std::int64_t drift_ms = 1'000 + now_ / millisecond / 20;  // clocks run up to 5 % fast
   require(shortest_ms_ && (has_clock_jumped_ || retention->before_ms + *shortest_ms_ <= entry.wall_ms + drift_ms),
           retention->conversation.hex(), "loses messages that are younger than the retention period");
@@ -24,9 +25,16 @@ std::string RetentionPeriod::outstanding() const {
   const auto row =
       model_.records().find(shard::record_key(ShardId(0), shard::Table::Settings, shard::retention_setting));
   records::Record setting;
-  if (has_clock_jumped_ || row == model_.records().end() || !setting.ParseFromString(row->second) ||
-      setting.retention_s() == 0)
-    return {};
+  const bool is_on =
+      row != model_.records().end() && setting.ParseFromString(row->second) && setting.retention_s() != 0;
+  for (const auto& [id, shard] : swept_) {
+    if (model_.level(shard) < 18 || !model_.can_raise_floor(id)) continue;
+    // What was the last message when retention ended may stay.
+    const Model::Conversation& known = *model_.conversation(id);
+    if (is_on || known.events[known.floor].messages < known.events[known.retention_seq - 1].messages)
+      return event_name(id, model_.floor(id).next()) + " is erased, but keeps its row";
+  }
+  if (has_clock_jumped_ || !is_on) return {};
   for (const auto& [id, conversation] : model_.conversations()) {
     const Seq oldest(conversation.retention_seq + 1);
     const Model::Event* event = model_.event(id, oldest);

@@ -81,7 +81,11 @@ void RestoredClusterServes::check_device(const ContinuedDevice& device) {
   }
   for (const auto& [position, event] : device.received) {
     const auto& [id, seq] = position;
-    expect(stored<client::Event>(keys::event(shard_of(id, run_->shards), id, seq)).digest() == event.digest(), device,
+    const auto row = stored<client::Event>(keys::event(shard_of(id, run_->shards), id, seq));
+    const bool is_deleted =
+        row.seq() == 0 &&
+        seq.value() <= stored<state::Header>(keys::header(shard_of(id, run_->shards), id)).floor_seq();
+    expect(row.digest() == event.digest() || is_deleted, device,
            absl::StrCat("has received an event ", seq.value(), " that the cluster has not stored"));
   }
 }
@@ -106,6 +110,8 @@ void RestoredClusterServes::check_message(const ContinuedDevice& sender, const C
   for (Seq other(1); other.value() <= stored<state::Header>(keys::header(shard, id)).head(); other = other.next()) {
     if (has_text(stored<client::Event>(keys::event(shard, id, other)))) ++copies;
   }
+  const bool is_deleted = seq.value() <= stored<state::Header>(keys::header(shard, id)).floor_seq();
+  if (is_deleted) return;
   expect(event.expired() || (has_text(event) && copies == 1), sender,
          absl::StrCat("has an accepted message ", seq.value(), " that is stored ", copies, " times"));
   for (const ContinuedDevice* device : run_->devices) {

@@ -42,7 +42,8 @@ void BotPolls::responded(const ApiExchange& exchange) {
     require(seq > last[conversation], exchange, "returned events out of order");
     const Seq known = done_.contains(bot) ? std::max(last[conversation], done_[bot][conversation]) : seq;
     for (Seq passed = known.next(); passed < seq; passed = passed.next())
-      require(!is_for_bot(bot, conversation, passed), exchange, "passed over an event that is not confirmed");
+      require(!is_for_bot(bot, conversation, passed) || model_.is_deleted(conversation, passed), exchange,
+              "passed over an event that is not confirmed");
     last[conversation] = seq;
   }
   if (!last.empty()) cursors_[page.next_cursor()] = last;

@@ -171,4 +171,21 @@ std::string fault_of_event(const Model& model, const ConversationId& conversatio
   return Comparison(model, conversation, reader, event, asked).fault();
 }
 
+std::string fault_of_stand_in(const Model& model, const ConversationId& conversation, UserId reader,
+                              const client::Event& event, bool is_anchor) {
+  const Seq seq(event.seq());
+  if (!seq || (is_anchor ? seq > model.floor(conversation) : !model.is_deleted(conversation, seq)))
+    return "it stands in for an event that exists";
+  if (conversation.is_group() && !model.sees(conversation, reader, seq)) return "it is not for this reader";
+  client::Event expected;
+  expected.set_seq(seq.value());
+  expected.set_withheld(true);
+  if (is_anchor) {
+    const Model::Event& known = *model.event(conversation, seq);
+    expected.set_link(event.link());
+    expected.set_time_ms(event.time_ms() == 1 ? 1 : known.withheld ? 0 : known.time.ms);
+  }
+  return event.SerializeAsString() == expected.SerializeAsString() ? "" : "it tells more than a deleted event may";
+}
+
 }  // namespace chasqui::sim

@@ -20,4 +20,8 @@ struct AskedAt {
 [[nodiscard]] std::string fault_of_event(const Model& model, const ConversationId& conversation, UserId reader,
                                          const client::Event& event, const AskedAt& asked);
 
+// The same for a placeholder, or for an anchor in a backward page (client.proto, History.sparse).
+[[nodiscard]] std::string fault_of_stand_in(const Model& model, const ConversationId& conversation, UserId reader,
+                                            const client::Event& event, bool is_anchor);
+
 }  // namespace chasqui::sim

@@ -153,6 +153,11 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
       if (conversation)
         entry.commands.emplace_back(
             LoggedBlob{*conversation, stored.hash(), stored.size_bytes(), UserId(stored.user()), stored.direct_id()});
+    } else if (command.has_move_blobs()) {
+      for (const log::MovedBlob& moved : command.move_blobs().blobs()) {
+        if (const auto id = ConversationId::parse(moved.conversation()))
+          entry.commands.emplace_back(LoggedMovedBlob{*id, moved.hash(), RaftIndex(moved.stored_index())});
+      }
     } else if (command.has_forget_blobs()) {
       for (const log::DueBlob& due : command.forget_blobs().blobs()) {
         const auto conversation = ConversationId::parse(due.conversation());

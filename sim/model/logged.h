@@ -66,6 +66,11 @@ struct LoggedBlob {  // the conversation has it from now on
   UserId user;
   std::string direct_id = {};
 };
+struct LoggedMovedBlob {  // of a MoveBlobs
+  ConversationId conversation;
+  std::string hash;
+  RaftIndex stored;
+};
 struct LoggedDueBlob {  // of a ForgetBlobs
   ConversationId conversation;
   std::string hash;
@@ -223,7 +228,7 @@ using LoggedCommand =
                  LoggedHide, LoggedGate, LoggedDecline, LoggedLevel, LoggedReservation, LoggedAccount, LoggedPrivacy,
                  LoggedProfile, LoggedBlob, LoggedDueBlob, LoggedCheck, LoggedStores, LoggedScrub, LoggedGroupErasure,
                  LoggedTransaction, LoggedRetention, LoggedLeaver, LoggedWork, LoggedChat, LoggedQuiet,
-                 LoggedSubscription, LoggedPushResult, LoggedSetting>;
+                 LoggedSubscription, LoggedPushResult, LoggedSetting, LoggedMovedBlob>;
 
 // A shard of one of the world's clusters, each of which counts its shards from 0.
 struct LoggedShard {

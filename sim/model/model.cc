@@ -58,7 +58,9 @@ Model::Answer Model::send_direct(const LoggedEntry& entry, const LoggedSend& sen
   std::uint32_t refusal = refused(known == nullptr ? Conversation() : **known, entry, send, false);
   if (refusal == 0 && lacks_blob(send)) refusal = client::FAILED_PRECONDITION;
   if (refusal != 0) return {static_cast<client::Code>(refusal), Seq(), entry.time};
-  return {client::OK, append(entry, send), entry.time};
+  const Seq seq = append(entry, send);
+  recount_after(send.conversation, seq);
+  return {client::OK, seq, entry.time};
 }
 
 Seq Model::append(const LoggedEntry& entry, const LoggedSend& send) {
@@ -85,7 +87,8 @@ Seq Model::append(const LoggedEntry& entry, const LoggedSend& send) {
       std::erase_if(event.mentions, [named_in](UserId user) { return !named_in->is_member(user); });
     }
   }
-  if (level_ >= 13 && send.about_kind == client::About::REPLY && is_message(event)) {
+  if (level_ >= 13 && send.about_kind == client::About::REPLY && is_message(event) &&
+      !is_deleted(conversation, send.about)) {
     const UserId author = conversation.events[send.about.value() - 1].sender;
     const GroupModel* replied_in = group(send.conversation);
     if (author != send.sender && (replied_in == nullptr || replied_in->is_member(author))) {
@@ -160,6 +163,7 @@ Model::Answer Model::send_to_group(const LoggedEntry& entry, const LoggedSend& s
   if (refusal != 0) return {static_cast<client::Code>(refusal), Seq(), entry.time};
   const Seq seq = append(entry, send);
   if (change != nullptr) group.apply(level_, send, entry.time, seq, *change);
+  recount_after(send.conversation, seq);
   schedule_erasure(entry, send.conversation);
   if (level_ >= 18 && change != nullptr && change->has_delete_group()) audit_deletion(entry, send);
   return {client::OK, seq, entry.time};
@@ -190,6 +194,11 @@ std::uint32_t Model::refused(const Conversation& conversation, const LoggedEntry
   if (send.about_kind == client::About::NOTHING) return 0;
   if (send.about_kind > (level_ >= 16 ? client::About::CALL_END : client::About::VOTE)) return client::UNIMPLEMENTED;
   if (!send.about || send.about.value() > conversation.events.size()) return client::NOT_FOUND;
+  if (is_deleted(conversation, send.about)) {
+    const bool needs_no_target =
+        send.about_kind == client::About::REPLY || send.about_kind >= client::About::CALL_ANSWER;
+    return needs_no_target ? 0 : std::uint32_t{client::FAILED_PRECONDITION};
+  }
   const Event& message = conversation.events[send.about.value() - 1];
   const bool is_message = message.about_kind == client::About::NOTHING || message.about_kind == client::About::REPLY;
   if (!is_message || message.is_change) return client::NOT_FOUND;
@@ -216,6 +225,7 @@ std::uint32_t Model::refused(const Conversation& conversation, const LoggedEntry
 }
 
 void Model::about(Conversation& conversation, const LoggedSend& send, LogTime now) {
+  if (send.about_kind == client::About::DELETION) conversation.events[send.about.value() - 1].has_deletion = true;
   if (send.about_kind == client::About::EDIT) {
     conversation.events[send.about.value() - 1].edits_at.emplace_back(conversation.events.size() + 1);
   }
@@ -259,6 +269,7 @@ void Model::apply(const LoggedEntry& /*entry*/, const LoggedMark& mark) {
   const Marks before = marks;
   marks.read = std::max(marks.read, std::min(mark.read, head));
   marks.delivered = std::max({marks.delivered, std::min(mark.delivered, head), marks.read});
+  if (marks.read > before.read) (*found)->counted_floors[mark.user] = (*found)->floor;
   if (!mark.read_is_private) marks.read_told = std::max(marks.read_told, std::min(mark.read, head));
   const bool has_moved =
       marks.delivered > before.delivered || marks.read > before.read || marks.read_told > before.read_told;
@@ -371,9 +382,13 @@ Seq Model::last_for(const ConversationId& id, UserId user) const {
 
 Seq Model::next_for(const ConversationId& id, UserId user, Seq after) const {
   const GroupModel* known = group(id);
-  if (known != nullptr) return known->next_seen_by(user, after, head(id));
+  if (known != nullptr) {
+    Seq next = known->next_seen_by(user, after, head(id));
+    while (is_deleted(id, next)) next = known->next_seen_by(user, next, head(id));
+    return next;
+  }
   for (Seq next = after.next(); next <= head(id); next = next.next()) {
-    if (id.is_group() || sees(id, user, next)) return next;
+    if ((id.is_group() || sees(id, user, next)) && !is_deleted(id, next)) return next;
   }
   return Seq();
 }
@@ -395,7 +410,9 @@ Model::Unread Model::unread(const ConversationId& id, UserId user) const {
   const GroupModel* group = this->group(id);
   Unread unread;
   std::uint64_t own = 0;
-  const std::uint64_t read = marks(id, user).read.value();
+  const auto floor = known->counted_floors.find(user);
+  const std::uint64_t read =
+      std::max(marks(id, user).read.value(), floor == known->counted_floors.end() ? 0 : floor->second);
   for (std::uint64_t seq = known->events.size(); seq > read && own <= at_most(64); --seq) {
     const Event& event = known->events[seq - 1];
     if (!is_message(event) || (group != nullptr && !group->was_member(user, Seq(seq)))) continue;

@@ -67,6 +67,7 @@ class Model {
     UserId replied_user = {};        // also in `mentions`
     bool has_text = false;           // A reaction without text takes an earlier one back.
     std::string searchable = {};     // see searchable_part()
+    bool has_deletion = false;       // A deletion names it.
   };
   struct Answer {
     client::Code code{};  // OK: it is the event `seq`
@@ -110,7 +111,9 @@ class Model {
     std::map<UserId, Marks> marks;
     std::int64_t erase_ms = 0;  // of a deleted group: when its messages are erased
     std::uint64_t erased_to = 0;
-    std::uint64_t retention_seq = 0;  // the retention period has passed over the events up to here
+    std::uint64_t retention_seq = 0;                 // the retention period has passed over the events up to here
+    std::uint64_t floor = 0;                         // and has deleted their rows up to here: see is_deleted()
+    std::map<UserId, std::uint64_t> counted_floors;  // the floor when each member's unread messages were last counted
   };
   using Index = std::map<ConversationId, IndexEntry>;
   using Ranges = std::map<std::uint64_t, std::uint64_t>;  // from a seq to another; they do not touch
@@ -161,7 +164,10 @@ class Model {
   [[nodiscard]] bool has_part(const ConversationId& id, UserId user) const;  // is or was a member
   [[nodiscard]] bool sees(const ConversationId& id, UserId user, Seq seq) const;
   [[nodiscard]] Seq last_for(const ConversationId& id, UserId user) const;  // what there is for them goes up to there
-  [[nodiscard]] Seq next_for(const ConversationId& id, UserId user, Seq after) const;
+  [[nodiscard]] Seq next_for(const ConversationId& id, UserId user, Seq after) const;  // It skips deleted events.
+  [[nodiscard]] Seq floor(const ConversationId& id) const;
+  [[nodiscard]] bool is_deleted(const ConversationId& id, Seq seq) const;  // Retention has deleted the event's row.
+  [[nodiscard]] bool can_raise_floor(const ConversationId& id) const;
   [[nodiscard]] std::vector<UserId> audience(const ConversationId& id, Seq seq) const;
   [[nodiscard]] const GroupModel* group(const ConversationId& id) const;
   // Whether a stranger's answer is due: they never had a part, nor took a number.
@@ -196,6 +202,8 @@ class Model {
     LogTime stored = {};              // last
     std::uint64_t erased_before = 0;  // erased() at that moment: log time can decrease, so it gives no order
     std::string direct_id = {};
+    RaftIndex stored_index = {};
+    bool is_moved = false;
   };
   using Blobs = std::map<std::pair<ConversationId, std::string>, Blob>;  // by their hash
   [[nodiscard]] const Blobs& blobs() const { return blobs_; }
@@ -235,7 +243,10 @@ class Model {
   Answer send_with_key(const LoggedEntry& entry, const LoggedSend& send);
   client::Code transact(const LoggedEntry& entry, const log::Transaction& transaction);
   void apply(const LoggedEntry& entry, const LoggedTransaction& logged);
+  void apply(const LoggedEntry& entry, const LoggedMovedBlob& moved);
   void apply(const LoggedEntry& entry, const LoggedRetention& retention);
+  [[nodiscard]] static bool is_deleted(const Conversation& conversation, Seq seq);
+  void recount_after(const ConversationId& id, Seq seq);
   void apply(const LoggedEntry& entry, const LoggedLeaver& leaver);
   void learn_status(const LoggedEntry& entry, const LoggedSend& send);
   void apply(const LoggedEntry&, const LoggedWork&) {}

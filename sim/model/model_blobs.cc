@@ -19,8 +19,16 @@ void Model::apply(const LoggedEntry& entry, const LoggedBlob& blob) {
   if (!direct_id.empty() && (direct_id.size() != 16 || time_ms > direct_deadline_ms(direct_id))) return;
   const auto [known, is_new] = blobs_.try_emplace({blob.conversation, blob.hash}, blob.size_bytes, blob.user);
   if (is_new || !known->second.direct_id.empty()) known->second.direct_id = direct_id;
+  if (is_new) known->second.stored_index = entry.index;
   known->second.stored = entry.time;
   known->second.erased_before = erased_;
+}
+
+// log.proto, MoveBlobs: "A row that another entry has stored, and that of a direct upload, is left alone."
+void Model::apply(const LoggedEntry& /*entry*/, const LoggedMovedBlob& moved) {
+  const auto known = blobs_.find({moved.conversation, moved.hash});
+  if (level_ < 18 || known == blobs_.end() || !known->second.direct_id.empty()) return;
+  if (known->second.stored_index == moved.stored) known->second.is_moved = true;
 }
 
 bool Model::lacks_blob(const LoggedSend& send) const {

@@ -50,6 +50,7 @@ void Model::apply(const LoggedEntry& entry, const LoggedGroupErasure& erasure) {
   Conversation** found = by_id_.find(erasure.conversation);
   if (found == nullptr || (*found)->erase_ms == 0 || (*found)->erase_ms > entry.time.ms) return;
   Conversation& group = **found;
+  group.erased_to = std::max(group.erased_to, group.floor);
   for (int i = 0; i < 64 && group.erased_to < group.events.size(); ++i) {
     erase_content(group, Seq(++group.erased_to), entry.time);
   }
@@ -60,6 +61,7 @@ void Model::apply(const LoggedEntry& entry, const LoggedRetention& retention) {
   Conversation** found = by_id_.find(retention.conversation);
   if (found == nullptr || level_ < 9) return;
   Conversation& conversation = **found;
+  for (int i = 0; i < 64 && level_ >= 18 && can_raise_floor(retention.conversation); ++i) ++conversation.floor;
   for (int i = 0; i < 64 && conversation.retention_seq < conversation.events.size(); ++i) {
     if (conversation.events[conversation.retention_seq].time.ms >= retention.before_ms) break;
     erase_content(conversation, Seq(++conversation.retention_seq), entry.time);

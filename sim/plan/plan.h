@@ -112,6 +112,7 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
   X(Verify, "verify", "an operator has the cluster verified from node `subject`")                                      \
   X(TrimLogs, "trim_logs", "node `subject` trims its logs for a purge")                                                \
   X(Sweep, "sweep", "node `subject` decides which files and objects to delete")                                        \
+  X(MoveFiles, "move_files", "node `subject` moves its files to a bucket")                                             \
   X(LostFiles, "lost_files", "half of the files of node `subject` are gone, and missed after `length`")                \
   X(RottenFiles, "rotten_files",                                                                                       \
     "half of the files of node `subject` are damaged: noticed by who reads one, or after "                             \

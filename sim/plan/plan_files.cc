@@ -17,6 +17,12 @@ void draw_files(Plan& plan) {
     item.object = static_cast<std::uint32_t>(dice.roll(0, 0xffffffff));
     plan.items.push_back(item);
   }
+  Dice moves(plan.seed, Concern::Files, 1);
+  for (std::uint64_t left = moves.chance(500'000) ? moves.log_roll(4, 40) : 0; left > 0; --left) {
+    plan.items.push_back({.at = static_cast<Time>(moves.roll(end / 10, end - 1)) * millisecond,
+                          .kind = ItemKind::MoveFiles,
+                          .subject = static_cast<std::uint32_t>(moves.roll(0, plan.nodes - 1))});
+  }
   if (!plan.is_cluster() || plan.plan_class == PlanClass::Calm || !dice.chance(300'000)) return;
   Item lost{.at = static_cast<Time>(dice.roll(end / 3, end)) * millisecond, .kind = ItemKind::LostFiles};
   lost.subject = static_cast<std::uint32_t>(dice.roll(0, plan.nodes - 1));

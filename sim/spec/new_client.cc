@@ -42,8 +42,8 @@ void check_new_client(const State& state, testing::Nodes& cluster, const Login& 
         require_equal(absl::StrCat(name, "event ", seq.value()), protocol_event(state, id, seq, user.id),
                       event->second);
       } else {
-        require(is_hidden || !is_visible(state, id, seq, user.id), name, "it lacks event ", seq.value(), " of ",
-                id.hex());
+        require(is_hidden || !is_visible(state, id, seq, user.id) || state.model.is_deleted(id, seq), name,
+                "it lacks event ", seq.value(), " of ", id.hex());
       }
     }
   }

@@ -121,7 +121,8 @@ bool is_message(const Model::Event& event) {
 
 const Model::Event& require_event(Step& step, const ConversationId& id, std::uint64_t seq) {
   require_reader(step, id);
-  step.stop_if(!is_visible(step.state, id, Seq(seq), step.caller_id()), client::NOT_FOUND);
+  step.stop_if(!is_visible(step.state, id, Seq(seq), step.caller_id()) || step.state.model.is_deleted(id, Seq(seq)),
+               client::NOT_FOUND);
   return *step.state.model.event(id, Seq(seq));
 }
 

@@ -266,6 +266,10 @@ class IoWriter {
     }
   }
   void operator()(const BlobsHere& in) { put(in.shard.value()); }
+  void operator()(const BlobsMoved& in) {
+    put(in.shard.value());
+    for (const BlobsMoved::Blob& blob : in.blobs) put(blob.conversation.str() + blob.hash);
+  }
   void operator()(const BlobHere& in) { put(in.hash); }
   void operator()(const FileAnswer& out) {
     put(out.call.value());

@@ -155,10 +155,10 @@ backup::Result Archives::perform_on(testing::MemoryDestination& target, std::uin
 backup::FileState Archives::put_file(testing::MemoryDestination& target, std::uint32_t process,
                                      const backup::PutFiles::File& file) {
   if (is_active(DestinationFault::BucketFails)) return backup::FileState::Unreadable;
-  const bool is_here =
-      !file.ref.direct_id.empty() || std::ranges::any_of(world_.nodes.of_process(process), [&](const auto& node) {
-        return node->blobs.contains(file.ref.hash) && !node->rotten_blobs.contains(file.ref.hash);
-      });
+  const bool is_here = !file.ref.direct_id.empty() || world_.moves.has_object(file.ref.shard, file.ref.hash) ||
+                       std::ranges::any_of(world_.nodes.of_process(process), [&](const auto& node) {
+                         return node->blobs.contains(file.ref.hash) && !node->rotten_blobs.contains(file.ref.hash);
+                       });
   if (!is_here && !file.gives_up) return backup::FileState::NotHere;
   if (is_here) target.put_file(file.ref);
   if (!is_here) target.put(testing::MemoryDestination::file_path(file.ref, "lost"), {}).IgnoreError();

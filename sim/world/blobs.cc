@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/keys.h"
+#include "core/media/retention.h"
 #include "proto/peer.pb.h"
 #include "proto/state.pb.h"
 #include "sim/world/parts.h"
@@ -80,11 +81,11 @@ void Blobs::arrives(VirtualNode& node, std::uint64_t token) {
     const std::uint32_t there = plan_.process_of(other.index);
     const bool is_cut = here != there && (world_.peers.is_cut(here, there) || world_.peers.is_cut(there, here));
     return other.up() && (!is_cut || (has_tunnel(node, other) && has_tunnel(other, node))) &&
-           other.frozen_until <= now() && read(other, wanted.hash);
+           other.frozen_until <= now() && (read(other, wanted.hash) || other.moved_blobs.contains(wanted.hash));
   };
   const std::string hash = wanted.hash;
   if (!node.blobs.contains(hash)) {
-    if (!has_room(node) || !std::ranges::any_of(wanted.at, gives)) {
+    if (!has_room(node) || !(node.moved_blobs.contains(hash) || std::ranges::any_of(wanted.at, gives))) {
       return push(now() + asked_again, EventKind::BlobArrives, node.index, token);
     }
     write(node, hash);
@@ -106,12 +107,10 @@ bool Blobs::compare(VirtualNode& node, ShardId shard) const {
   rows.rows_max = ~std::uint64_t{0};
   rows.bytes_max = ~std::uint64_t{0};
   for (const Row& row : node.store.read(rows).rows) {
-    const auto key = keys::parse(row.key);
-    state::Blob blob;
-    if (!key || node.blobs.contains(key->hash) || (blob.ParseFromString(row.value) && !blob.direct_id().empty()))
-      continue;
+    const auto reference = media::Reference::of(row);
+    if (!reference || node.blobs.contains(reference->hash) || !reference->needs_local_file()) continue;
     are_here = false;
-    pull_from(node, shard, key->hash);
+    pull_from(node, shard, reference->hash);
   }
   return are_here;
 }

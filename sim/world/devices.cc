@@ -71,6 +71,7 @@ void Devices::rises(Device& device) {
   config.asks_names = plan_.knobs.names != 0;
   config.takes_calls = true;
   config.recent_events = recent_events_of(device);
+  config.sparse_history = config.recent_events != 0 || device.index % 2 == 0;
   config.is_quiet = (seed[0] & 1) != 0;
   auto client = client::Client::open(device.credentials, config, seed, device.journal);
   if (client.ok() && dice.chance(200'000)) {

@@ -181,6 +181,7 @@ std::string Hardware::wiped(VirtualNode& node) const {
   if (!std::exchange(node.keeps_blobs, false)) {
     for (const std::string& hash : node.blobs) see(BlobMoved{node.index, hash, false});
     node.blobs.clear();
+    node.moved_blobs.clear();
     node.rotten_blobs.clear();
   }
   node.saved_clock = {};

@@ -131,6 +131,7 @@ void Items::start(const Item& item) {
     case ItemKind::StaleDisk: return world_.stale_disks.copy(node, item);
     case ItemKind::Verify: return world_.nodes.feed(node, VerifyCall{});
     case ItemKind::TrimLogs: return world_.retention.trim_logs(node);
+    case ItemKind::MoveFiles: return world_.moves.look(node);
     case ItemKind::Sweep: return world_.retention.sweep(node);
     case ItemKind::Destination: return world_.archives.begin_fault(item);
     case ItemKind::LostFiles: return world_.blobs.lose(node, item);

@@ -28,6 +28,7 @@
 #include "sim/world/items.h"
 #include "sim/world/late_scans.h"
 #include "sim/world/logins.h"
+#include "sim/world/moves.h"
 #include "sim/world/nodes.h"
 #include "sim/world/operators.h"
 #include "sim/world/partings.h"
@@ -75,6 +76,7 @@ struct Parts {
   Identities identities{course, *this};
   StaleDisks stale_disks{course, *this};
   Retention retention{course, *this};
+  Moves moves{course, *this};
   Backups backups{course, *this};
   Continuation continuation{course, *this};
   Archives archives{course, *this};

@@ -56,7 +56,8 @@ void Findings::list_rows() const {
           events.push_back(*std::move(event));
         }
       }
-      see(RowsFound{node->index, id, &*header, group ? &*group : nullptr, &events});
+      const auto floor = row_of<state::Floor>(*node, keys::floor(shard, id));
+      see(RowsFound{node->index, id, &*header, group ? &*group : nullptr, &events, floor ? &*floor : nullptr});
     }
   }
 }
@@ -70,8 +71,9 @@ void Findings::list_files() const {
       const auto row = node->store.get(keys::blob(shard, named.second, named.first));
       state::Blob kept;
       if (row && kept.ParseFromString(*row) && is_up_to_date(*node, shard)) {
-        see(BlobListed{node->index, named.first, node->blobs.contains(named.second), named.second, kept.names(),
-                       kept.direct_id()});
+        const bool is_here = node->blobs.contains(named.second) || node->moved_blobs.contains(named.second);
+        see(BlobListed{node->index, named.first, is_here, named.second, kept.names(), kept.direct_id(),
+                       kept.is_moved()});
       } else if (!row && plan_.clusters() == 1 && is_up_to_date(*node, shard)) {
         see(BlobRowMissing{node->index, named.first});
       }

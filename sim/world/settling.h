@@ -27,6 +27,7 @@ class Settling : public Part {
 
   std::deque<std::pair<Time, Findings::Progress>> progress_;  // of the last convergence_time
   Time bound_ = 0;                                            // from healing
+  std::size_t replicas_out_ = 0;                              // at the last look
   Time settled_at_ = -1;
   Time rested_at_ = -1;
   bool told_late_ = false;

@@ -43,6 +43,7 @@ class Stores : public Part {
   void process_crashed(std::uint32_t process) { processes_[process].asked.clear(); }
 
   // Whoever is to be taken in with a new store, and is not yet; empty: nobody.
+  [[nodiscard]] std::size_t replicas_out() const { return out_.size(); }
   [[nodiscard]] std::string who_is_out() const;
   void taken_in(std::uint32_t node, ShardId shard) { out_.erase({node, shard}); }
 

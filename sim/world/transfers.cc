@@ -103,8 +103,8 @@ void Transfers::upload_ends(std::uint64_t token) {
   // The node fetches a forwarded file from the source's replicas. If they have none, the user uploads the file.
   const auto* source = source_of(upload.file);
   const auto stored = source != nullptr && !upload.is_direct ? model().blobs().find(*source) : model().blobs().end();
-  if (stored != model().blobs().end() && stored->second.direct_id.empty() && plan_.is_cluster() &&
-      !world_.blobs.read(node, hash)) {
+  if (stored != model().blobs().end() && stored->second.direct_id.empty() && !stored->second.is_moved &&
+      plan_.is_cluster() && !world_.blobs.read(node, hash)) {
     world_.blobs.pull_from(node, shard_of(source->first, {plan_.shards}), hash);
     return push(now() + second, EventKind::UploadEnds, device.index, token);
   }
@@ -213,6 +213,7 @@ void Transfers::download(const Device& reader, const DownloadCall& file, bool is
 
 void Transfers::answered(const VirtualNode& node, const FileAnswer& answer) {
   FileGiven given{node.index, answer.call, static_cast<client::Code>(answer.code)};
+  given.moved_index = answer.moved_index;
   for (const NodeId holder : answer.at) given.at.push_back(static_cast<std::uint32_t>(holder.value() - 1));
   if (const auto fetched = fetched_.extract({node.index, answer.call.value()}); fetched) {
     see(given);

@@ -45,7 +45,6 @@ void Monitor::check_operation(const backup::Operation& operation) {
     lane_.reads += get->paths.size();
     lane_.checks_owner |= std::ranges::count(get->paths, "owner") > 0;
   } else if (const auto* batch = std::get_if<backup::ReadObjects>(&operation)) {
-    lane_.verifies = true;
     for (const backup::ReadObjects::Read& read : batch->reads) {
       const auto* object = std::get_if<backup::ReadArchiveObject>(&read);
       const auto* snapshot = std::get_if<backup::ReadSnapshot>(&read);
@@ -54,7 +53,15 @@ void Monitor::check_operation(const backup::Operation& operation) {
                            (object != nullptr && !verified_objects_.insert(object->path).second);
       require(!repeats || !is_steady() || failures_ > 0 || timeline_.harmed_ms > 0,
               "a routine verification reads an object again");
+      if (snapshot == nullptr || !snapshot->checks_rows) continue;
+      timeline_.read_snapshots.emplace(snapshot->backup, snapshot->shard);
+      const bool is_shared = cluster_.level >= levels::shared_checks && timeline_.harmed_ms == 0 &&
+                             !timeline_.is_fault_active && is_informed() &&
+                             now_ms() > timeline_.faults_changed_ms + 3 * interval_ms;
+      require(!is_shared || cluster_.logs.at(snapshot->shard).leader == node_, "it verifies another node's share");
     }
+  } else if (std::holds_alternative<backup::CheckHistory>(operation)) {
+    lane_.verifies = true;
   } else if (std::holds_alternative<backup::OpenHistory>(operation) ||
              std::holds_alternative<backup::GetSegment>(operation) ||
              std::holds_alternative<backup::GetBundleTable>(operation)) {
@@ -148,10 +155,14 @@ void Monitor::end_snapshot_lane() {
     const bool coordinates = cluster_.logs.begin()->second.leader == node_;
     const bool is_due = coordinates && milliseconds(now_ms() - verified_ms_) >= cluster_.settings.verify_interval;
     require(lane_.verifies == is_due, is_due ? "it omits a verification" : "it verifies too early");
-    require(lane_.verifies || lane_.listings + lane_.reads == (coordinates ? 1U : 0U), "the snapshot lane makes ",
-            lane_.listings + lane_.reads, " requests");
+    const bool is_share_due = cluster_.level >= levels::shared_checks &&
+                              milliseconds(now_ms() - share_reported_ms_) >= cluster_.settings.verify_interval;
+    require(lane_.reports_share == is_share_due, is_share_due ? "it omits its share" : "it checks its share too early");
+    require(lane_.verifies || lane_.reports_share || lane_.listings + lane_.reads == (coordinates ? 1U : 0U),
+            "the snapshot lane makes ", lane_.listings + lane_.reads, " requests");
   }
   if (lane_.verifies) verified_ms_ = now_ms();
+  if (lane_.reports_share) share_reported_ms_ = now_ms();
   lane_ = {};
 }
 

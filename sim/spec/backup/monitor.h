@@ -16,7 +16,8 @@ struct Timeline {
   std::int64_t faults_changed_ms = 0;
   bool is_fault_active = false;
   std::int64_t pruned_ms = 0;
-  std::map<ShardId, std::uint64_t> written;  // the highest index of a snapshot or of archived entries
+  std::map<ShardId, std::uint64_t> written;                    // the highest index of a snapshot or of archived entries
+  std::set<std::pair<std::uint64_t, ShardId>> read_snapshots;  // by backup: those whose rows a node has read
 };
 
 class Monitor {
@@ -45,6 +46,7 @@ class Monitor {
     std::uint64_t head_writes = 0;
     bool checks_owner = false;
     bool verifies = false;
+    bool reports_share = false;
     bool has_failed = false;
     bool is_unavailable = false;  // no harm excuses ignoring that
     bool has_file_error = false;
@@ -65,6 +67,7 @@ class Monitor {
   void check_write(const backup::PutSnapshot& put) const;
   void check_write(const backup::PruneBackups& prune) const;
   void check_extent(const backup::format::BundleTable::Extent& extent, const std::string& segment, bool is_early);
+  void check_share_report(const backup::PutObject& put);
   void check_head(const backup::PutObject& put);
   void check_marker(const backup::PutObject& put) const;
 
@@ -89,6 +92,7 @@ class Monitor {
   std::int64_t hangs_since_ms_ = 0;
   std::int64_t owner_checked_ms_ = 0;
   std::int64_t verified_ms_ = 0;
+  std::int64_t share_reported_ms_ = 0;
   std::uint64_t failures_ = 0;
   std::uint64_t gaps_ = 0;
   int costly_rounds_ = 0;  // in a row

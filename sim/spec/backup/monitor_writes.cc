@@ -85,6 +85,8 @@ void Monitor::check_write(const backup::PutObject& put) {
   }
   if (put.path.starts_with("catalog/head-") || put.path.starts_with("heads/")) {
     check_head(put);
+  } else if (put.path.starts_with("checks/")) {
+    check_share_report(put);
   } else if (put.path == backup::damage_path) {
     // The record also changes when the objects that it lists are pruned or replaced.
     require(!is_informed() || (!is_new && cluster_.destination.objects.at(put.path).content != put.content),
@@ -94,6 +96,17 @@ void Monitor::check_write(const backup::PutObject& put) {
     if (put.path.starts_with("catalog/")) check_marker(put);
   }
   if (is_new) timeline_.disturbed_ms = now_ms();
+}
+
+void Monitor::check_share_report(const backup::PutObject& put) {
+  lane_.reports_share = true;
+  backup::format::ShareReport report;
+  require(cluster_.level >= levels::shared_checks && report.ParseFromString(put.content) && report.node() == node_,
+          put.path, " is malformed, or comes too early");
+  for (const std::uint32_t shard : report.intact_snapshots()) {
+    require(timeline_.read_snapshots.contains({report.backup(), ShardId(shard)}), put.path,
+            " vouches for the unread snapshot of shard ", shard);
+  }
 }
 
 void Monitor::check_head(const backup::PutObject& put) {
@@ -157,6 +170,8 @@ void Monitor::check_marker(const backup::PutObject& put) const {
     if (std::cmp_greater_equal(cluster_.cells.find(shard)->number(), contents.backups.at(id).cells)) continue;
     const auto snapshot = std::ranges::find(stored.snapshots, id, &StoredSnapshot::backup);
     require(snapshot != stored.snapshots.end() && snapshot->is_intact, put.path, " lacks shard ", shard.value());
+    require(put.path.ends_with(".complete") || timeline_.read_snapshots.contains({id, shard}), put.path,
+            " comes before anybody has read the snapshot of shard ", shard.value());
     size_bytes += snapshot_bytes;
   }
   require(marker.time_ms() == contents.backups.at(id).started_ms && marker.size_bytes() == size_bytes, put.path,

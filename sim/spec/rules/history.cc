@@ -1,6 +1,7 @@
 // The rules for reading a conversation, and for its receipts.
 #include <string>
 
+#include "sim/invariants/told_event.h"
 #include "sim/spec/accounts.h"
 #include "sim/spec/reading.h"
 #include "sim/spec/rules/rules.h"
@@ -42,7 +43,8 @@ client::ReceiptsOf receipts(Step& step, const ConversationId& id, Seq seq) {
   require_reader(step, id);
   if (id.is_group()) require_member(step, id);
   step.stop_if(seq > model.head(id), client::NOT_FOUND);
-  step.refuse_if(!is_visible(step.state, id, seq, step.caller_id()), client::PERMISSION_DENIED);
+  const bool is_forgotten = !id.is_group() && model.is_deleted(id, seq);  // including that it was withheld
+  step.refuse_if(!is_visible(step.state, id, seq, step.caller_id()) && !is_forgotten, client::PERMISSION_DENIED);
   step.accept();
   client::ReceiptsOf all;
   all.set_conversation(id.str());
@@ -77,7 +79,8 @@ void http::list_messages(Step& step, const api::HistoryRequest& request, api::Ev
   step.accept();
   for (Seq seq(request.after() + 1); seq <= step.state.model.head(id) && seq != Seq(request.before());
        seq = seq.next()) {
-    if (is_visible(step.state, id, seq, step.caller_id()) && !is_hidden(step, id, seq))
+    if (is_visible(step.state, id, seq, step.caller_id()) && !step.state.model.is_deleted(id, seq) &&
+        !is_hidden(step, id, seq))
       *expected.add_items() = http_event(step.state, id, seq, step.caller_id());
   }
   if (!request.has_after()) std::reverse(expected.mutable_items()->begin(), expected.mutable_items()->end());
@@ -93,10 +96,20 @@ void frames::history(Step& step, const client::ClientFrame& frame, client::Serve
   client::HistoryPage& page = *expected.mutable_history();
   page.set_conversation(id.str());
   page.set_head((id.is_group() ? last_visible(step.state, id, step.caller_id()) : model.head(id)).value());
+  page.set_floor(std::min(model.floor(id).value(), page.head()));
   *page.mutable_hidden() = step.actual(expected).history().hidden();
   for (const client::Event& event : step.actual(expected).history().events()) {
     require(model.event(id, Seq(event.seq())) != nullptr, "the page has an event that nobody has sent");
+    const bool is_below_floor = Seq(event.seq()) <= model.floor(id);
+    if (is_below_floor && event.withheld() && event.digest().empty() && !frame.history().sparse()) {
+      const std::string fault = fault_of_stand_in(model, id, step.caller_id(), event, frame.history().newest());
+      require(fault.empty(), "event ", event.seq(), ": ", fault);
+      *page.add_events() = event;
+      continue;
+    }
+    require(!model.is_deleted(id, Seq(event.seq())), "the page has an event that retention has deleted");
     *page.add_events() = protocol_event(step.state, id, Seq(event.seq()), step.caller_id());
+    if (is_below_floor) page.mutable_events()->rbegin()->clear_link();
   }
   if (frame.history().with_gate()) page.set_gate(gate_of(step.state, step.caller(), id));
   if (page.head() == 0 || (id.is_group() && !model.group(id)->is_member(step.caller_id()))) return;
