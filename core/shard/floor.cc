@@ -35,6 +35,7 @@ void pass_event(const client::Event& event, state::Floor& floor) {
 
 bool outlives_floor(const client::Event& event) {
   const client::About::Kind kind = event.about().kind();
+  if (CHASQUI_CANARY("floor_deletes_all")) return false;
   return event.has_change() || kind == client::About::DELETION ||
          (event.erased_by() != 0 && kind != client::About::EDIT);
 }
@@ -42,6 +43,7 @@ bool outlives_floor(const client::Event& event) {
 bool can_raise_floor(const state::Header& header, const client::Event& next) {
   const bool is_message = next.seq() != 0 && !next.has_change() && wire::is_message(next.about());
   const bool is_last_message = is_message && next.messages() == header.messages();
+  if (CHASQUI_CANARY("erased_rows_stay")) return false;
   return header.floor_seq() < header.retention_seq() && header.floor_seq() + 1 < header.head() && !is_last_message;
 }
 

@@ -610,6 +610,8 @@ constexpr Canary all_canaries[] = {
     {974, "ack_passes_gap", "a device acknowledges events that it has skipped", {78}, ""},
     {975, "upper_gap_optional", "a gap above stored messages is left unfilled", {23, 78}, ""},
     {976, "backfill_closes_gap", "one page of a backfill closes its whole gap", {78}, ""},
+    {980, "erased_rows_stay", "retention erases messages, but keeps their rows", {35, 50}, ""},
+    {981, "floor_deletes_all", "retention also deletes group changes and deletions", {31, 35}, ""},
     {360, "leaver_not_flagged", "existing conversations do not notice a suspension or a deletion", {60}, ""},
     {362, "retry_not_replayed", "a retry with an Idempotency-Key fails once its recipient is deleted", {60}, ""},
 };
