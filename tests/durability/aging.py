@@ -148,15 +148,19 @@ def markers_migrate_under_kills(deploy, old: pathlib.Path, count: int = 600):
         choose, kills = random.Random(1), 0
         for node in site.nodes:
             site.restart(node)
-        while local_files(site) or kills < 6:
+        # A killed node replays its recent log, and writes markers for those files again, so not all can end at once.
+        unmigrated = set(site.nodes)
+        while unmigrated or kills < 12:
             files |= send_files(site, 10, first=len(files)) if kills < 6 else {}
             time.sleep(choose.uniform(0, 2.5))
+            unmigrated = {node for node in unmigrated if len(list(site.data(node).glob("files/*/*"))) > count}
             node = choose.choice(site.nodes)
             site.stop(node, how=signal.SIGKILL)
             site.start(node)
             site.wait_until_ready(*site.nodes)
             kills += 1
             assert kills < 100, "the migration does not end"
+        wait_for("no node keeps a file", lambda: not local_files(site), 120)
         for node in site.nodes:
             assert_readable(site, files, node)
         site.cluster(1, "verify")
