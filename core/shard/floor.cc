@@ -31,20 +31,28 @@ void pass_event(const client::Event& event, state::Floor& floor) {
   floor.add_times_ms(event.withheld() ? 0 : event.time_ms());
 }
 
+// Whether it is the last message of the conversation, or the last that a member who has blocked the other can see.
+bool is_last_message(const state::Header& header, const client::Event& event) {
+  if (event.seq() == 0 || event.has_change() || !wire::is_message(event.about())) return false;
+  const auto is_last_for = [&](int member, std::uint64_t withheld) {
+    return member < header.members_size() && event.messages() > withheld &&
+           event.messages() + header.members(member).withheld() == header.messages() + withheld;
+  };
+  return event.messages() == header.messages() || is_last_for(0, event.withheld_from_lower()) ||
+         is_last_for(1, event.withheld_from_higher());
+}
+
 }  // namespace
 
 bool outlives_floor(const client::Event& event) {
   const client::About::Kind kind = event.about().kind();
-  if (CHASQUI_CANARY("floor_deletes_all")) return false;
   return event.has_change() || kind == client::About::DELETION ||
          (event.erased_by() != 0 && kind != client::About::EDIT);
 }
 
 bool can_raise_floor(const state::Header& header, const client::Event& next) {
-  const bool is_message = next.seq() != 0 && !next.has_change() && wire::is_message(next.about());
-  const bool is_last_message = is_message && next.messages() == header.messages();
-  if (CHASQUI_CANARY("erased_rows_stay")) return false;
-  return header.floor_seq() < header.retention_seq() && header.floor_seq() + 1 < header.head() && !is_last_message;
+  return header.floor_seq() < header.retention_seq() && header.floor_seq() + 1 < header.head() &&
+         !is_last_message(header, next);
 }
 
 void raise_floor(const ShardView& view, const ConversationId& conversation, state::Header& header, Effects& effects) {

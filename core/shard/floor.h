@@ -3,7 +3,8 @@
 //
 // Invariants:
 // - floor_seq <= retention_seq, so a row is deleted only after its content was erased and its files were released.
-// - The floor stays below the last message, which gives the chat list its time and a reader something to mark as read.
+// - The floor stays below the last message that each member can see. That message gives the chat list its time and a
+//   reader something to mark as read, and released clients wait for it before they report a finished sync.
 // - The rows above the floor are gapless, and lead from state.Floor.chain to the header's chain.
 // - At or below the floor, exactly the rows that outlive it exist.
 #pragma once

@@ -168,6 +168,8 @@ class Model {
   [[nodiscard]] Seq floor(const ConversationId& id) const;
   [[nodiscard]] bool is_deleted(const ConversationId& id, Seq seq) const;  // Retention has deleted the event's row.
   [[nodiscard]] bool can_raise_floor(const ConversationId& id) const;
+  // Whether some member sees no later message in the events up to `up_to`.
+  [[nodiscard]] bool is_last_message(const ConversationId& id, Seq seq, Seq up_to) const;
   [[nodiscard]] std::vector<UserId> audience(const ConversationId& id, Seq seq) const;
   [[nodiscard]] const GroupModel* group(const ConversationId& id) const;
   // Whether a stranger's answer is due: they never had a part, nor took a number.

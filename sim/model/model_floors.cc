@@ -1,5 +1,5 @@
-// log.proto, ApplyRetention: "The floor stays below the last message and the head. Group changes, deletions and deleted
-// messages keep their rows."
+// log.proto, ApplyRetention: "The floor stays below the head and the last message that each member can see. Group
+// changes, deletions and deleted messages keep their rows."
 #include "sim/model/model.h"
 
 namespace chasqui::sim {
@@ -29,8 +29,22 @@ bool Model::is_deleted(const ConversationId& id, Seq seq) const {
 bool Model::can_raise_floor(const ConversationId& id) const {
   const Conversation& known = *conversation(id);
   if (known.floor == known.retention_seq || known.floor + 1 == known.events.size()) return false;
-  const Event& next = known.events[known.floor];
-  return !counts_as_message(next) || next.messages < known.events.back().messages;
+  return !is_last_message(id, Seq(known.floor + 1), head(id));
+}
+
+bool Model::is_last_message(const ConversationId& id, Seq seq, Seq up_to) const {
+  const auto is_last_for = [&](UserId reader) {
+    const auto is_seen = [&](Seq at) {
+      const Event& candidate = *event(id, at);
+      return counts_as_message(candidate) && (!candidate.withheld || candidate.sender == reader);
+    };
+    if (!is_seen(seq)) return false;
+    for (Seq later = seq.next(); later <= up_to; later = later.next()) {
+      if (is_seen(later)) return false;
+    }
+    return true;
+  };
+  return id.is_group() ? is_last_for(UserId()) : is_last_for(id.lower()) || is_last_for(id.higher());
 }
 
 // A member's unread messages are counted again when they read, when they join, and when they send a message with more

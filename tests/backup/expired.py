@@ -146,5 +146,19 @@ def device_returns_after_the_retention_period(site, client: pathlib.Path = None)
     Device(site, "new", client).assert_shows(["<new 0 to beto>", "<new 0 to team>"])
 
 
+@scenario
+def blocked_chat_expires(site, client: pathlib.Path = None):
+    """The last messages are withheld from beto, whose new device must still finish its sync and clear the unread count."""
+    site.start_with_users()
+    site.send("ana", "beto", "one", "two", "three")
+    site.cli("beto", "block", "ana")
+    site.send("ana", "beto", "withheld", "also withheld")
+    site.run("chasqui", "admin", "retention", "set", "1s", "--yes", "--data-dir", site.data(1))
+    wait_for("retention has deleted rows", lambda: len(site.request(1, "GET", "/v1/conversations/beto/messages")["items"]) <= 3)
+    Device(site, "new", client).run("inbox")
+    Device(site, "reader", None).run("inbox", "--read")
+    wait_for("nothing is unread", lambda: not any(chat["unread"] for chat in site.objects("beto", "conversations")))
+
+
 if __name__ == "__main__":
     main(backup_site)
