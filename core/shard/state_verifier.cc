@@ -78,7 +78,10 @@ void StateVerifier::add_conversation_row(const keys::Parsed& key, std::string_vi
   conversation_.needs_header = false;
   const auto header = decode<state::Header>(value);
   if (header.floor_seq() != conversation_.floor) {
-    if (first_missing_key_.empty()) first_missing_key_ = keys::floor(key.shard, key.conversation);
+    // Without the floor's row, the deleted events have looked like missing ones.
+    const std::optional<keys::Parsed> missed = keys::parse(first_missing_key_);
+    if (!missed || missed->conversation == key.conversation)
+      first_missing_key_ = keys::floor(key.shard, key.conversation);
     gap(1, absl::StrCat("the floor of conversation ", key.conversation.hex(), " does not match its header"));
   } else if (header.head() > conversation_.events) {
     miss_next_event();
