@@ -49,7 +49,10 @@ void FileRequests::await_arrival(CallId call, const std::string& hash, const Fil
         }
         if (again_later(call, again)) return;
         if (at(call).allowed) return answer_pending(call);
-        refuse(call, {call, unavailable, "the file is still being copied to this node: try again", 2'000, 0, {}});
+        const char* const why =
+            "the file is still being copied to this node, from another node or from an object store that may be down: "
+            "try again";
+        refuse(call, {call, unavailable, why, 2'000, 0, {}});
       });
 }
 
