@@ -83,7 +83,11 @@ TEST_F(Maintenance, a_check_and_a_purge_that_are_interrupted_after_each_step_sti
 
   Progress progress;
   const auto resumed = [&] { return Resumption{progress, [&](const Progress& reached) { progress = reached; }}; };
-  const auto interrupt = [](std::uint64_t) { return false; };
+  Progress saved;
+  const auto interrupt = [&](std::uint64_t) {
+    const Progress before = std::exchange(saved, progress);
+    return before.stage == progress.stage && before.key == progress.key;
+  };
   int steps = 0;
   while (!verify_store_files(node->rocks(), interrupt, resumed()).ok()) ASSERT_LT(++steps, 10);
   EXPECT_GE(steps, 2);

@@ -693,6 +693,11 @@ class World {
       due.set_conversation(conversation_bytes(line.word(1)));
       due.set_hash(blob_hash(line.word(2)));
       due.set_expires_ms(static_cast<std::int64_t>(line.number("due")));
+    } else if (what == "move") {
+      log::MovedBlob& moved = *command.mutable_move_blobs()->add_blobs();
+      moved.set_conversation(conversation_bytes(line.word(1)));
+      moved.set_hash(blob_hash(line.word(2)));
+      moved.set_stored_index(line.number("stored"));
     } else if (what == "hash") {
       std::uint64_t index = 0;
       EXPECT_TRUE(absl::SimpleAtoi(line.word(1), &index)) << line.word(1);
@@ -1081,7 +1086,7 @@ class World {
         const auto row = parsed<state::Blob>(bytes);
         return absl::StrCat("blob ", name_of(key.conversation.bytes()), " ", blob_name(key.hash), " of ",
                             row.size_bytes(), " bytes by ", name_of(UserId(row.user())), " @", row.stored_index(),
-                            ", named ", row.names(), " times",
+                            ", named ", row.names(), " times", row.is_moved() ? ", moved" : "",
                             row.expires_ms() == 0 ? "" : absl::StrCat(", until ", row.expires_ms()));
       }
       case keys::Kind::ClusterMap: {

@@ -82,8 +82,9 @@ void put_varint(std::string& bytes, std::uint64_t number) {
 }
 
 void put_number(std::string& bytes, const FieldDescriptor* field, std::uint64_t number) {
-  if (field->type() != FieldDescriptor::TYPE_FIXED64) return put_varint(bytes, number);
-  for (int i = 0; i < 8; ++i) bytes.push_back(static_cast<char>(number >> (8 * i)));
+  const bool is_short = field->type() == FieldDescriptor::TYPE_FIXED32;  // It occurs only in packed fields.
+  if (field->type() != FieldDescriptor::TYPE_FIXED64 && !is_short) return put_varint(bytes, number);
+  for (int i = 0; i < (is_short ? 4 : 8); ++i) bytes.push_back(static_cast<char>(number >> (8 * i)));
 }
 
 std::string expected(const Message& message);

@@ -29,10 +29,11 @@ std::string RetentionPeriod::outstanding() const {
       row != model_.records().end() && setting.ParseFromString(row->second) && setting.retention_s() != 0;
   for (const auto& [id, shard] : swept_) {
     if (model_.level(shard) < 18 || !model_.can_raise_floor(id)) continue;
-    // What was the last message when retention ended may stay.
+    // What was the last event or message when retention ended may stay.
     const Model::Conversation& known = *model_.conversation(id);
-    if (is_on || known.events[known.floor].messages < known.events[known.retention_seq - 1].messages)
-      return event_name(id, model_.floor(id).next()) + " is erased, but keeps its row";
+    const bool was_last = known.floor + 1 == known.retention_seq ||
+                          model_.is_last_message(id, Seq(known.floor + 1), Seq(known.retention_seq));
+    if (is_on || !was_last) return event_name(id, model_.floor(id).next()) + " is erased, but keeps its row";
   }
   if (has_clock_jumped_ || !is_on) return {};
   for (const auto& [id, conversation] : model_.conversations()) {

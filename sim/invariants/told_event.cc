@@ -185,7 +185,9 @@ std::string fault_of_stand_in(const Model& model, const ConversationId& conversa
     expected.set_link(event.link());
     expected.set_time_ms(event.time_ms() == 1 ? 1 : known.withheld ? 0 : known.time.ms);
   }
-  return event.SerializeAsString() == expected.SerializeAsString() ? "" : "it tells more than a deleted event may";
+  if (event.SerializeAsString() == expected.SerializeAsString()) return "";
+  return absl::StrCat("it tells more than a deleted event may, or has the time ", event.time_ms(), " instead of ",
+                      expected.time_ms());
 }
 
 }  // namespace chasqui::sim

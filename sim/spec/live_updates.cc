@@ -13,10 +13,11 @@ ConversationId pushed_conversation(const std::string& bytes) {
   return *id;
 }
 
-// In a group, a member hears only of the watermarks that pass one of their own events.
+// In a group, a member hears only of the watermarks that pass one of their own events that still has a row.
 bool passes_event_of(const State& state, const ConversationId& id, UserId sender, Seq before, Seq after) {
   for (Seq seq = before.next(); seq <= after; seq = seq.next()) {
-    if (!id.is_group() || state.model.event(id, seq)->sender == sender) return true;
+    if (!id.is_group() || (state.model.event(id, seq)->sender == sender && !state.model.is_deleted(id, seq)))
+      return true;
   }
   return false;
 }

@@ -43,9 +43,15 @@ void check_copy(const testing::MemStore::Rows& rows, const Damage& damage) {
   const peer::ReplicaScan scan = verifier.finish();
   require(!shard::is_complete_copy(scan), "a copy with ", damage.describe(), " counts as complete");
   if (damage.value) return;
-  const bool is_named =
-      key.kind == keys::Kind::Event ||
-      (key.kind == keys::Kind::Header && rows.contains(keys::event(key.shard, key.conversation, Seq(1))));
+  state::Floor floor;
+  const auto floor_row = key.kind == keys::Kind::Event || key.kind == keys::Kind::Header
+                             ? rows.find(keys::floor(key.shard, key.conversation))
+                             : rows.end();
+  const bool has_floor = floor_row != rows.end() && floor.ParseFromString(floor_row->second);
+  if (key.kind == keys::Kind::Event && key.number <= floor.seq()) return;  // Only the checksum covers these rows.
+  const bool is_named = key.kind == keys::Kind::Event || key.kind == keys::Kind::Floor ||
+                        (key.kind == keys::Kind::Header &&
+                         (has_floor || rows.contains(keys::event(key.shard, key.conversation, Seq(1)))));
   require(!(is_named || leaves_gap(key.kind)) || (scan.gaps() > 0 && !verifier.first_gap().empty()), damage.describe(),
           " leaves no gap");
   require(verifier.first_missing_key() == (is_named ? damage.key : ""), damage.describe(),

@@ -193,7 +193,7 @@ void erase_old_events(State& state) {
       if (event.time.ms < before_ms && seq.value() > conversation.retention_seq)
         commit(state, LoggedRetention{id, before_ms});
     }
-    while (state.model.can_raise_floor(id)) commit(state, LoggedRetention{id, 0});
+    while (before_ms != 0 && state.model.can_raise_floor(id)) commit(state, LoggedRetention{id, 0});
   }
 }
 

@@ -58,7 +58,9 @@ TEST(Completeness, every_command_is_known_to_the_machine_and_to_the_model) {
     const auto* refused = std::get_if<shard::Refused>(&applied.replies[0]);
     EXPECT_TRUE(refused == nullptr || refused->code != client::UNIMPLEMENTED) << bodies().field(i)->name();
 
-    const shard::Reply right = model::RightShard().apply(entry).at(0);
+    model::RightShard model;
+    (void)model.apply(raise);
+    const shard::Reply right = model.apply(entry).at(0);
     const auto* unknown = std::get_if<shard::Refused>(&right);
     EXPECT_TRUE(unknown == nullptr || unknown->code != client::UNIMPLEMENTED)
         << bodies().field(i)->name() << " is not in tests/model";

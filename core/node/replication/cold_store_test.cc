@@ -218,7 +218,9 @@ TEST_F(ColdStore, retention_erases_messages_without_a_blocking_read) {
   ASSERT_EQ(call(world, nullptr, api::Operation::set_retention, "period_s: 1").code, 0U);
   world.run_for(seconds(10));
   EXPECT_EQ(blocking_reads(), none);
-  EXPECT_EQ(expired_events(), many * node_count);
+  EXPECT_EQ(expired_events(), node_count) << "only the last message keeps its row";
+  for (const state::Floor& floor : stored<state::Floor>(keys::Kind::Floor)) EXPECT_GE(floor.seq(), many - 1);
+  EXPECT_EQ(stored<state::Floor>(keys::Kind::Floor).size(), node_count);
 }
 
 TEST_F(ColdStore, a_file_is_stored_sent_and_deleted_without_a_blocking_read) {

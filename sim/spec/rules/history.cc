@@ -102,7 +102,10 @@ void frames::history(Step& step, const client::ClientFrame& frame, client::Serve
     require(model.event(id, Seq(event.seq())) != nullptr, "the page has an event that nobody has sent");
     const bool is_below_floor = Seq(event.seq()) <= model.floor(id);
     if (is_below_floor && event.withheld() && event.digest().empty() && !frame.history().sparse()) {
-      const std::string fault = fault_of_stand_in(model, id, step.caller_id(), event, frame.history().newest());
+      client::Event rounded = event;  // The model has only the time at which a step began.
+      const std::int64_t began_ms = model.event(id, Seq(event.seq()))->time.ms;
+      if (event.time_ms() >= began_ms && event.time_ms() < began_ms + 1'000) rounded.set_time_ms(began_ms);
+      const std::string fault = fault_of_stand_in(model, id, step.caller_id(), rounded, frame.history().newest());
       require(fault.empty(), "event ", event.seq(), ": ", fault);
       *page.add_events() = event;
       continue;

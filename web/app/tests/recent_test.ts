@@ -74,6 +74,7 @@ test('an_accepted_message_survives_an_offline_reload_before_its_event_arrives', 
       });
     });
   };
+  await (await scene.anaElsewhere.conversation(scene.choir.id)).markRead();
   const { link } = await scene.anaElsewhere.linkDevice();
   const visitor = await Visitor.arrive(browser, link, { ...laptop, prepare: withoutEvents });
   const { page } = visitor;
