@@ -79,7 +79,7 @@ void Arrived::ticks(Time at, const TicksListed& fact) {
   Seq own = std::min(fact.taken, model_.head(fact.conversation));
   while (own && model_.event(fact.conversation, own)->sender != fact.user) own = Seq(own.value() - 1);
   if (own && fact.conversation.is_group() && !are_told_each(fact, own)) return;
-  if (!own) return;
+  if (!own || model_.is_deleted(fact.conversation, own)) return;  // The device may never have seen a deleted one.
   const Model::Marks told = due_marks(at, fact);
   const bool hears_of_reading =
       !model_.accounts().settings(fact.user).reads_private && !changed_at_.contains(fact.user);

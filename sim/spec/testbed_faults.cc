@@ -7,6 +7,15 @@
 namespace chasqui::sim::spec {
 namespace {
 
+// The senders of deleted events are unknown, so a receipt that passes one counts as lost for all members.
+bool has_group_with_floor(const Model& model) {
+  return std::ranges::any_of(model.conversations(),
+                             [](const auto& entry) { return entry.first.is_group() && entry.second.floor > 0; });
+}
+
+}  // namespace
+namespace {
+
 // These are the only differences that a restore of the present state may make.
 void predict_restore(const Model& model, Account& account) {
   account.last_login += 100;
@@ -45,7 +54,7 @@ void Testbed::watch_for_repairs() {
       return true;
     }
     if (state_.now_ms > disturbed_until_ms_ &&
-        (!frame.receipts().losses().empty() ||
+        ((!frame.receipts().losses().empty() && !has_group_with_floor(state_.model)) ||
          (frame.has_registration() && state_.now_ms > sessions_changed_ms_ + 3 * step_ms)))
       repair_ = "a node sends " + text_of(frame);
     return false;
