@@ -85,6 +85,9 @@ def moved_attachments_are_only_rows(deploy, count: int = 60):
         site.start_with_users()
         files = send_files(site, count)
         wait_for("no node keeps a file", lambda: not local_files(site), 60 + count / 5, 1)
+        # A replica that replays a log treats its attachments as new. A purge trims the log, as it does every two days.
+        for node in site.nodes:
+            site.purge(node)
 
         site.stop(3)
         shutil.rmtree(site.data(3))
