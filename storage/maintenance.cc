@@ -170,7 +170,7 @@ absl::Status purge_deleted_values(const RocksDb& rocks, std::atomic<bool>& cance
   using enum Progress::Stage;
   const Progress& from = resumption.from;
   if (from.stage < PurgeState) resumption.reached({PurgeState});
-  const absl::Status status = purge_family(rocks, rocks.log(), cancelled, throttle);
+  absl::Status status = purge_family(rocks, rocks.log(), cancelled, throttle);
   if (!status.ok() || from.stage == Purged) return status;
   return purge_family(rocks, rocks.state(), cancelled, throttle, from.stage == PurgeState ? from.key : "",
                       [&](const std::optional<std::string>& end) {

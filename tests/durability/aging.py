@@ -276,7 +276,8 @@ def each_node_verifies_its_share(deploy):
         for node, proxy in site.proxies.items():
             read[node] = sum(sizes.get(path.removeprefix("/backups/"), 0) for method, path in proxy.forwarded if method == "GET")
         share = sum(read.values()) / 6
-        print(f"{sum(sizes.values()):,} bytes of snapshots; the nodes read {sorted(read.values())}: at most {max(read.values()) / share:.2f} shares")
+        print(f"{sum(sizes.values()):,} bytes of snapshots; the nodes read {sorted(read.values())}: "
+              f"at most {max(read.values()) / share:.2f} shares")
         assert sum(sizes.values()) <= sum(read.values()) <= 2.5 * sum(sizes.values()) and max(read.values()) <= 1.5 * share
         site.backup("verify")
 
