@@ -1,5 +1,9 @@
 #include <gtest/gtest.h>
 
+#include <set>
+#include <utility>
+#include <vector>
+
 #include "storage/maintenance.h"
 #include "storage/quarantine.h"
 #include "storage/suspect.h"
@@ -93,12 +97,19 @@ TEST_F(Maintenance, a_check_and_a_purge_that_are_interrupted_after_each_step_sti
   EXPECT_GE(steps, 2);
   const auto interrupt_after_state = [&](std::uint64_t) { return progress.stage != Progress::Stage::Purged; };
   EXPECT_TRUE(absl::IsCancelled(purge_deleted_values(node->rocks(), cancelled, interrupt_after_state, resumed())));
-  put("e", "later");
+  const auto state_tables = [&] {
+    std::vector<rocksdb::LiveFileMetaData> tables;
+    node->rocks().db().GetLiveFilesMetaData(&tables);
+    std::set<std::string> names;
+    for (const rocksdb::LiveFileMetaData& table : tables) {
+      if (table.column_family_name == node->rocks().state()->GetName()) names.insert(table.name);
+    }
+    return names;
+  };
+  const std::set<std::string> purged = state_tables();
+  ASSERT_FALSE(purged.empty());
   EXPECT_TRUE(purge_deleted_values(node->rocks(), cancelled, unthrottled, resumed()).ok());
-  std::uint64_t unflushed = 0;
-  ASSERT_TRUE(
-      node->rocks().db().GetIntProperty(node->rocks().state(), "rocksdb.num-entries-active-mem-table", &unflushed));
-  EXPECT_GT(unflushed, 0U) << "the purged tables are not written again";
+  EXPECT_EQ(state_tables(), purged) << "the purged tables are not written again";
   node.reset();
   EXPECT_TRUE(files_containing(secret).empty());
 }
