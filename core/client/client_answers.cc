@@ -413,7 +413,11 @@ bool ClientImpl::on_search_page(const Request& request, const HistoryPage& page,
       accepted(request.conversation, found.ticket, found.seq, found.time, out);
       continue;
     }
-    const char why[] = "the server rejected this message but accepted later ones: send it again if you still need it";
+    const char* why =
+        found.is_untraceable
+            ? "this message may have been sent already, but that part of the history has expired: send it again if you "
+              "still need it"
+            : "the server rejected this message but accepted later ones: send it again if you still need it";
     out.happenings.emplace_back(SendRefused{request.conversation, found.ticket, absl::FailedPreconditionError(why)});
   }
   report_doubted_upload(request.conversation);

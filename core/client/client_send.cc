@@ -80,7 +80,8 @@ absl::StatusOr<OutboxSeq> ClientImpl::queue(Now now, const ConversationId& conve
   } else {
     const SendOptions options{.is_offline = !is_connected(),
                               .is_call_event = payload.has_call() || wire::is_call_step(payload.about().kind()),
-                              .amends = how.amends};
+                              .amends = how.amends,
+                              .queued = clock_.at(now)};
     ticket = outbox_.send(conversation, std::move(bytes), inbox_.taken(conversation), is_unnamed, std::move(references),
                           options);
   }

@@ -8,6 +8,7 @@
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
+#include "core/base/points.h"
 
 namespace chasqui::client {
 namespace {
@@ -173,6 +174,7 @@ std::optional<Fetch> Identity::next_search(MonoTime now) {
   if (!searching_) {
     searching_ = next_to_search();
     searched_ = outbox_.search_after(*searching_);
+    missed_to_ = Seq();
   }
   search_outstanding_ = true;
   return Fetch{*searching_, searched_, static_cast<std::uint32_t>(Inbox::fetch_events_max)};
@@ -183,11 +185,16 @@ absl::StatusOr<std::vector<Identity::Found>> Identity::on_search_page(const Conv
   CHASQUI_ASSERT(search_outstanding_ && searching_ == conversation, "a page belongs to the search under way");
   search_outstanding_ = false;
   std::vector<Found> all;
+  if (page.floor() > searched_.value()) {
+    missed_to_ = Seq(page.floor());
+    missed_until_.reset();
+  }
   for (const Event& event : page.events()) {
     if (event.seq() <= searched_.value())
       return absl::InvalidArgumentError("the events of a history page are not in ascending order");
     if (absl::Status status = check_event(event); !status.ok()) return status;
     searched_ = Seq(event.seq());
+    if (!missed_until_ && searched_ > missed_to_ && event.time_ms() != 0) missed_until_ = WallTime{event.time_ms()};
     if (event.sender() != user_.value()) continue;
     const std::optional<OutboxSeq> ticket = outbox_.found(conversation, event, searched_);
     if (ticket) all.push_back({*ticket, searched_, {event.time_ms()}});
@@ -195,6 +202,11 @@ absl::StatusOr<std::vector<Identity::Found>> Identity::on_search_page(const Conv
   if (!page.events().empty() && searched_.value() < page.head()) return all;
   searching_.reset();
   if (!outbox_.is_unnumbered(conversation)) return all;
+  for (const OutboxSeq ticket :
+       outbox_.drop_untraceable(conversation, missed_to_, missed_until_.value_or(WallTime{INT64_MAX}))) {
+    CHASQUI_MARK("message_untraceable");
+    all.push_back({ticket, Seq(), {}, true});
+  }
   for (const OutboxSeq ticket : outbox_.drop_overtaken(conversation)) all.push_back({ticket, Seq(), {}});
   outbox_.number_from_1(conversation);
   return all;

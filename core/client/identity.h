@@ -5,7 +5,8 @@
 //   2. RenewDevice names the secret's hash; a retry gets the same answer. The session ends with it.
 //   3. The new id is journaled; the application hears DeviceChanged; the next Hello is under the new id.
 //   4. Of each conversation with something unanswered, the history is searched by digest for what the old numbers did
-//      store; that is answered. What is left gets the numbers 1, 2, 3, ..., journaled before it is sent.
+//      store; that is answered. A message that may have expired since is reported as refused. What is left gets the
+//      numbers 1, 2, 3, ..., journaled before it is sent.
 //
 // The answer of step 2 may be lost, and the old id is out at once: then the next device id is tried with the new secret
 // (they are counted per user). Refusing it, a server names the right one; an older server does not, and those that can
@@ -66,8 +67,9 @@ class Identity {
   // Step 4. What to ask next; the answer's findings are (ticket, place, time).
   struct Found {
     OutboxSeq ticket;
-    Seq seq;  // 0: it was refused (Outbox::drop_overtaken)
+    Seq seq;  // 0: it was refused (Outbox::drop_overtaken), or is untraceable
     LogTime time;
+    bool is_untraceable = false;  // See Outbox::drop_untraceable.
   };
   [[nodiscard]] std::optional<Fetch> next_search(MonoTime now);
   [[nodiscard]] absl::StatusOr<std::vector<Found>> on_search_page(const ConversationId& conversation,
@@ -108,10 +110,12 @@ class Identity {
   std::uint32_t renewals_ = 0;       // in a row, without anything accepted
   // The search under way.
   std::optional<ConversationId> searching_;
-  Seq searched_;                     // up to where
-  bool search_outstanding_ = false;  // a page of searching_ is unanswered
-  MonoTime search_at_{};             // no page is asked for before; only grows
-  MonoTime search_retry_at_{};       // after an error
+  Seq searched_;                          // up to where
+  Seq missed_to_;                         // Retention has deleted events up to here before the search reached them.
+  std::optional<WallTime> missed_until_;  // the time of the next event
+  bool search_outstanding_ = false;       // a page of searching_ is unanswered
+  MonoTime search_at_{};                  // no page is asked for before; only grows
+  MonoTime search_retry_at_{};            // after an error
 };
 
 }  // namespace chasqui::client

@@ -52,6 +52,7 @@ absl::StatusOr<OutboxSeq> Outbox::send(const ConversationId& conversation, std::
   set_unfinished(entry, !entry.files.empty());
   entry.is_call_event = options.is_call_event;
   entry.amends = options.amends;
+  entry.queued = options.queued;
   entry.is_held = options.is_offline || entry.is_unfinished || entry.amends ||
                   (!lane.entries.empty() && lane.entries.back().is_held);
   if (Entry* target = entry.amends ? find(conversation, entry.amends) : nullptr) target->is_amended = true;

@@ -84,6 +84,7 @@ struct SendOptions {
   bool is_offline = false;
   bool is_call_event = false;
   OutboxSeq amends = {};  // the unanswered message that it edits or deletes
+  WallTime queued = {};   // by the server's clock
 };
 
 class Outbox {
@@ -176,6 +177,9 @@ class Outbox {
   // Once all was searched. What is not in the history, though a later message is, was refused, and the answer is lost:
   // sent again, it would stand behind that one. Their tickets; they are gone.
   [[nodiscard]] std::vector<OutboxSeq> drop_overtaken(const ConversationId& conversation);
+  // Retention has deleted the events up to `floor`, none of which was later than `until`. Drops the messages that may
+  // have been among them, because sending one again would bring back an expired message. Returns their tickets.
+  [[nodiscard]] std::vector<OutboxSeq> drop_untraceable(const ConversationId& conversation, Seq floor, WallTime until);
   void number_from_1(const ConversationId& conversation);
 
   // Journal. A record that contradicts those before gives InvalidArgument.
@@ -220,6 +224,7 @@ class Outbox {
     bool is_replayed = false;  // An earlier run has queued it.
     bool is_amended = false;   // Another entry waits for its answer.
     OutboxSeq amends;
+    WallTime queued;
     std::vector<std::string> files;         // references
     std::optional<MonoTime> first_file_at;  // when it was there; nullopt: in an earlier life
   };
@@ -264,6 +269,7 @@ class Outbox {
   void resolve_amendments(const ConversationId& conversation, Lane& lane, OutboxSeq target, Seq seq);
   void move_call_events_ahead(const ConversationId& conversation, Lane& lane);
   void release_held(const ConversationId& conversation, Lane& lane);
+  void drop_found(const ConversationId& conversation, OutboxSeq ticket, Seq seq);  // outbox_renewal.cc
   void drop_local(const ConversationId& conversation, OutboxSeq ticket, Seq seq);
   // outbox_files.cc
   void set_unfinished(Entry& entry, bool on);

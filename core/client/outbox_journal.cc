@@ -30,6 +30,7 @@ void Outbox::describe(const ConversationId& conversation, const Entry& entry, Jo
   sent.set_is_held(entry.is_held);
   sent.set_is_call_event(entry.is_call_event);
   sent.set_amends(entry.amends.value());
+  sent.set_queued_ms(entry.queued.ms);
   for (const std::string& file : entry.files) sent.add_files(file);
 }
 
@@ -43,6 +44,7 @@ void Outbox::restore_entry(const ConversationId& conversation, Entry& entry, con
   entry.set_payload(record.payload().empty() ? record.unfinished() : record.payload());
   entry.is_unnamed = record.is_unnamed();
   entry.is_replayed = true;
+  entry.queued = {record.queued_ms()};
   set_unfinished(entry, record.payload().empty());
   if (entry.is_unfinished) files_wanted_.insert(conversation);
   entry.amends = OutboxSeq(record.amends());

@@ -22,6 +22,12 @@ std::string but_for_mentions(const ConversationId& conversation, const std::stri
   return parsed.SerializeAsString();
 }
 
+// The search finds these, however old they are (core/shard/floor.h).
+bool outlives_floor(const std::string& payload) {
+  Payload parsed;
+  return parsed.ParseFromString(payload) && (parsed.has_change() || parsed.about().kind() == About::DELETION);
+}
+
 }  // namespace
 
 void Outbox::on_device_changed() {
@@ -79,10 +85,15 @@ std::optional<OutboxSeq> Outbox::found(const ConversationId& conversation, const
     // The server recognizes a numbered message by itself, once it can be sent.
     if (!(is_unnumbered(conversation) || entry.is_unfinished) || !is_it(entry)) continue;
     const OutboxSeq ticket = entry.ticket;
-    entry.is_unfinished ? drop_local(conversation, ticket, seq) : drop(conversation, it->second, ticket, seq);
+    drop_found(conversation, ticket, seq);
     return ticket;
   }
   return std::nullopt;
+}
+
+void Outbox::drop_found(const ConversationId& conversation, OutboxSeq ticket, Seq seq) {
+  if (find(conversation, ticket)->is_unfinished) return drop_local(conversation, ticket, seq);
+  drop(conversation, lanes_[conversation], ticket, seq);
 }
 
 std::vector<OutboxSeq> Outbox::drop_overtaken(const ConversationId& conversation) {
@@ -92,6 +103,20 @@ std::vector<OutboxSeq> Outbox::drop_overtaken(const ConversationId& conversation
     if (entry.ticket < lane.last_stored) tickets.push_back(entry.ticket);
   }
   for (const OutboxSeq ticket : tickets) drop(conversation, lane, ticket, Seq());
+  return tickets;
+}
+
+std::vector<OutboxSeq> Outbox::drop_untraceable(const ConversationId& conversation, Seq floor, WallTime until) {
+  constexpr std::int64_t clock_error_ms = 600'000;
+  std::vector<OutboxSeq> tickets;
+  Lane& lane = lanes_[conversation];
+  for (const Entry& entry : lane.entries) {
+    // After a restore of the device, even a message that its journal calls held may have been sent.
+    const bool may_be_stored = entry.is_replayed || entry.may_have_left;
+    const bool is_old_enough = entry.after < floor && entry.queued.ms - clock_error_ms <= until.ms;
+    if (may_be_stored && is_old_enough && !outlives_floor(entry.payload)) tickets.push_back(entry.ticket);
+  }
+  for (const OutboxSeq ticket : tickets) drop_found(conversation, ticket, Seq());
   return tickets;
 }
 

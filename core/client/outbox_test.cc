@@ -99,6 +99,26 @@ TEST_F(OutboxTest, a_compacted_journal_knows_what_was_overtaken) {
   EXPECT_EQ(restarted.drop_overtaken(chat), std::vector{refused});
 }
 
+TEST_F(OutboxTest, only_a_message_that_may_have_expired_is_given_up) {
+  constexpr std::int64_t day_ms = 86'400'000;
+  Payload change;
+  change.mutable_change();
+  const OutboxSeq old = *outbox.send(chat, "old", Seq(4), false, {}, {.queued = {day_ms}});
+  ASSERT_TRUE(outbox.send(chat, "above the floor", Seq(5), false, {}, {.queued = {day_ms}}).ok());
+  ASSERT_TRUE(outbox.send(chat, "written since", Seq(4), false, {}, {.queued = {3 * day_ms}}).ok());
+  ASSERT_TRUE(outbox.send(chat, change.SerializeAsString(), Seq(4)).ok());
+  outbox.on_device_changed();
+  EXPECT_THAT(outbox.drop_untraceable(chat, Seq(5), {2 * day_ms}), ::testing::IsEmpty()) << "none has left";
+
+  std::vector<JournalRecord> records;
+  outbox.compact(records);
+  Outbox restored{journal, random, milliseconds(500), seconds(30)};
+  for (const JournalRecord& record : records)
+    ASSERT_TRUE(!record.has_sent() || restored.replay(chat, record.sent()).ok());
+  EXPECT_EQ(restored.drop_untraceable(chat, Seq(5), {2 * day_ms}), std::vector{old});
+  EXPECT_EQ(restored.size(), 3U);
+}
+
 TEST_F(OutboxTest, the_first_message_of_a_connection_goes_alone) {
   send("a");
   send("b");

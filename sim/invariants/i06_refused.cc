@@ -58,6 +58,14 @@ void Refused::see(Time at, const Fact& fact) {
   } else if (const auto* refusal = fact.get_if<RefusalHeard>()) {
     const std::string* text = sent_[refusal->device].find({refusal->conversation, refusal->number});
     if (text == nullptr) return;
+    if (refusal->reason.find("may have been sent already") != std::string::npos) {
+      (void)let_go(refusal->device, xxh3_64(*text));
+      check(model_ == nullptr || model_->floor(refusal->conversation) != Seq(), at, [&] {
+        return absl::StrCat("device ", refusal->device, " gave up '", text->substr(0, 40),
+                            "' as possibly expired, but its conversation has lost no row");
+      });
+      return;
+    }
     if (!let_go(refusal->device, xxh3_64(*text)) || is_unrecognizable(*refusal, *text)) return;
     refused_.insert(xxh3_64(*text), {});
     const bool by_role = refusal->reason.find("PERMISSION_DENIED") != std::string::npos;

@@ -7,7 +7,8 @@
 // refused.
 //
 // A restored device cannot recognize its message if it had files or mentions and has been erased since (see I2). It may
-// then report a refusal of that message.
+// then report a refusal of that message. If retention may have deleted the message's row, the refusal says that it may
+// have been sent.
 #pragma once
 
 #include <set>

@@ -115,6 +115,7 @@ constexpr std::string_view all_marks[] = {
     "about_below_floor",
     "placeholder_served",
     "anchor_served",
+    "message_untraceable",
     "retention_sweep_resumed",
     "message_pinned",
     "expiry_read",
