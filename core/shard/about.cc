@@ -91,8 +91,8 @@ std::optional<std::uint32_t> refuse_about(const ShardView& view, const Conversat
   if (command.about_seq() != 0) target = view.event(conversation, Seq(command.about_seq()));
   if (!target && command.about_seq() != 0 && command.about_seq() <= header.floor_seq()) {
     CHASQUI_MARK("about_below_floor");
-    const bool needs_no_target = kind == About::REPLY || is_call_step;
-    return needs_no_target ? std::nullopt : std::optional<std::uint32_t>(client::FAILED_PRECONDITION);
+    // All other kinds are withheld if their target is, which is no longer known.
+    return kind == About::REPLY ? std::nullopt : std::optional<std::uint32_t>(client::FAILED_PRECONDITION);
   }
   const bool is_shown = target && (!target->withheld() || target->sender() == command.sender());
   if (!is_shown || !is_message_event(*target)) {

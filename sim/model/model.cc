@@ -194,11 +194,8 @@ std::uint32_t Model::refused(const Conversation& conversation, const LoggedEntry
   if (send.about_kind == client::About::NOTHING) return 0;
   if (send.about_kind > (level_ >= 16 ? client::About::CALL_END : client::About::VOTE)) return client::UNIMPLEMENTED;
   if (!send.about || send.about.value() > conversation.events.size()) return client::NOT_FOUND;
-  if (is_deleted(conversation, send.about)) {
-    const bool needs_no_target =
-        send.about_kind == client::About::REPLY || send.about_kind >= client::About::CALL_ANSWER;
-    return needs_no_target ? 0 : std::uint32_t{client::FAILED_PRECONDITION};
-  }
+  if (is_deleted(conversation, send.about))
+    return send.about_kind == client::About::REPLY ? 0 : std::uint32_t{client::FAILED_PRECONDITION};
   const Event& message = conversation.events[send.about.value() - 1];
   const bool is_message = message.about_kind == client::About::NOTHING || message.about_kind == client::About::REPLY;
   if (!is_message || message.is_change) return client::NOT_FOUND;
