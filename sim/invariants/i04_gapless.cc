@@ -21,7 +21,9 @@ void Gapless::give(const ConversationId& id, Seq seq) {
 
 bool Gapless::needs_no_answer(const ConversationId& id, Seq seq) const {
   if (model_ == nullptr || seq > model_->head(id)) return false;
-  return !model_->event(id, seq)->device || hostile_.contains(model_->event(id, seq)->sender);
+  const Model::Event& event = *model_->event(id, seq);
+  const bool is_join = event.is_change && !model_->group(id)->was_member(event.sender, Seq(seq.value() - 1));
+  return !event.device || hostile_.contains(event.sender) || (is_join && denied_.contains({event.sender, id}));
 }
 
 void Gapless::see(Time at, const Fact& fact) {
@@ -33,6 +35,8 @@ void Gapless::see(Time at, const Fact& fact) {
   if (const auto* heard = fact.get_if<AcceptedHeard>()) return give(heard->conversation, heard->seq);
   if (const auto* hostile = fact.get_if<HostileJoined>()) {
     hostile_.insert(hostile->user);
+  } else if (const auto* refusal = fact.get_if<RefusalHeard>()) {
+    for (const Sender& id : ids_[refusal->device]) denied_.emplace(id.first, refusal->conversation);
   } else if (const auto* joined = fact.get_if<DeviceJoined>()) {
     ids_[joined->device].insert({joined->user, joined->id});
   } else if (const auto* replaced = fact.get_if<JournalReplaced>()) {

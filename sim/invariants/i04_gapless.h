@@ -1,7 +1,8 @@
 // I4. What a device has taken as complete has no gap: its application sees seq n only after n - 1. And what the nodes
 // gave out has none, once all is answered: every seq of a conversation is the answer to somebody's message, but for
 // those that a device sent whose journal was replaced: it may no longer know that it asked; and those of hostile
-// people. Events without a device get no response over a WebSocket, and I44 checks their origin.
+// people. Nobody waits for the answer to a late copy of a refused request to join a group either. Events without a
+// device get no response over a WebSocket, and I44 checks their origin.
 #pragma once
 
 #include <map>
@@ -40,6 +41,7 @@ class Gapless : public Invariant {
   std::map<std::uint32_t, std::set<Sender>> ids_;
   std::set<std::uint32_t> replaced_;  // devices
   std::set<UserId> hostile_;
+  std::set<std::pair<UserId, ConversationId>> denied_;
   BlocksSaid blocks_;
 };
 

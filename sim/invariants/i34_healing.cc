@@ -27,6 +27,7 @@ constexpr Time registration_more_each = 30 * second;
 void Healing::see(Time at, const Fact& fact) {
   quiet_.see(at, fact);
   shape_.see(fact);
+  note_joins(fact);
   if (const auto* taken_frame = fact.get_if<FrameTaken>()) {
     taken(at, *taken_frame);
   } else if (const auto* left_frame = fact.get_if<FrameLeft>()) {
@@ -68,6 +69,25 @@ void Healing::see(Time at, const Fact& fact) {
                         fact.is<PathSlowed>() || fact.is<ShardSilenced>() || fact.is<OperatorStep>() ||
                         fact.is<ReplicaStopped>() || fact.is<NodeStarted>() || fact.is<ShardPlaced>();
   if (disturbs) ++disturbances_;
+}
+
+// The refusal and the late copy come in either order.
+void Healing::note_joins(const Fact& fact) {
+  if (const auto* refusal = fact.get_if<RefusalHeard>()) {
+    if (!refusal->conversation.is_group() || !refusal->reason.starts_with("PERMISSION_DENIED")) return;
+    for (const Id& id : ids_[refusal->device]) {
+      denied_.emplace(id, refusal->conversation);
+      if (joins_.contains({id, refusal->conversation})) doubtful_.insert(id);
+    }
+  } else if (const auto* committed = fact.get_if<EntryCommitted>()) {
+    for (const LoggedCommand& command : committed->entry.commands) {
+      const auto* send = std::get_if<LoggedSend>(&command);
+      if (send == nullptr || !send->change || !send->change->has_join()) continue;
+      const Id id{send->sender, send->device};
+      joins_.emplace(id, send->conversation);
+      if (denied_.contains({id, send->conversation})) doubtful_.insert(id);
+    }
+  }
 }
 
 void Healing::taken(Time at, const FrameTaken& fact) {

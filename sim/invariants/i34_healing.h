@@ -1,5 +1,6 @@
 // I34. Healing has a cause, and its price is that of the cause. A device renews its id only if another may have used
-// it: its journal was replaced or copied, or its secret shown. What a device says that it has of the index is not told
+// it: its journal was replaced or copied, or its secret shown. A late copy of a refused request to join a group also
+// uses a number that the device thinks is free. What a device says that it has of the index is not told
 // again. A replica takes a whole state only if the log no longer holds what it lacks, or its own state is not what it
 // wrote. And a shard changes its leader so often only as something happens to its nodes, and once all has been quiet
 // for long it only goes home: when that is, its home may have had to prove first that it stands, and that its clock
@@ -29,6 +30,7 @@ class Healing : public Invariant {
  private:
   using Id = std::pair<UserId, DeviceId>;
   void taken(Time at, const FrameTaken& fact);
+  void note_joins(const Fact& fact);
   void left(Time at, const FrameLeft& fact);
   void registers(Time at, const SessionsRegistered& fact);
   void checks_states(Time at, const EntryCommitted& fact);
@@ -45,6 +47,8 @@ class Healing : public Invariant {
   std::map<std::uint32_t, std::set<Id>> ids_;                                      // of each device of the world
   std::set<Id> honest_;
   std::set<Id> doubtful_;  // somebody else may have used them
+  std::set<std::pair<Id, ConversationId>> denied_;
+  std::set<std::pair<Id, ConversationId>> joins_;
   std::map<std::pair<std::uint32_t, SessionId>, std::pair<std::uint64_t, std::uint64_t>> has_version_;  // and its epoch
   std::map<ShardId, RaftIndex> committed_;
   std::set<std::pair<std::uint32_t, ShardId>> rotten_;

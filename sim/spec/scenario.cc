@@ -186,6 +186,7 @@ class Runner {
     require_delivered("the webhook with the secret ", due.webhooks, seen.webhooks);
     require_delivered("the push to device ", due.pushes, seen.pushes);
     erase_old_events(state_);
+    testbed.follow_floors();
   }
 
   const Scenario& scenario_;

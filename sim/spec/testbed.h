@@ -36,6 +36,8 @@ class Testbed {
   void check_altered_commands() { commands_.check(cluster_); }
   // Replaces all disks by a restore of the present state.
   void restore();
+  // After retention is turned off, a last sweep deletes rows that were erased before. Its time is not specified.
+  void follow_floors();
   [[nodiscard]] testing::Nodes& cluster() { return cluster_; }
 
   [[nodiscard]] std::uint64_t node_steps() const { return cluster_.steps(); }

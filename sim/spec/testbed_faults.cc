@@ -182,6 +182,18 @@ void Testbed::restore() {
   start_nodes(1, cluster_.count());
 }
 
+void Testbed::follow_floors() {
+  for (const auto& [id, conversation] : state_.model.conversations()) {
+    if (!state_.model.can_raise_floor(id)) continue;
+    const ShardId shard = shard_of(id, cluster_.placement(1).cells().first_count());
+    testing::MemStore::Rows rows;
+    testing::copy_from_leader(cluster_, shard, rows);
+    state::Floor floor;
+    if (const auto row = rows.find(keys::floor(shard, id)); row != rows.end()) floor.ParseFromString(row->second);
+    if (floor.seq() > conversation.floor) commit(state_, LoggedRetention{id, 0});
+  }
+}
+
 void Testbed::start_nodes(std::size_t first, std::size_t last) {
   for (std::size_t node = first; node <= last; ++node) {
     if (state_.trace) state_.trace(absl::StrCat("node ", node, " starts"));

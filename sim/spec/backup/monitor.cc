@@ -156,13 +156,13 @@ void Monitor::end_snapshot_lane() {
     const bool is_due = coordinates && milliseconds(now_ms() - verified_ms_) >= cluster_.settings.verify_interval;
     require(lane_.verifies == is_due, is_due ? "it omits a verification" : "it verifies too early");
     const bool is_share_due = cluster_.level >= levels::shared_checks &&
-                              milliseconds(now_ms() - share_reported_ms_) >= cluster_.settings.verify_interval;
+                              milliseconds(now_ms() - share_checked_ms_) >= cluster_.settings.verify_interval;
     require(lane_.reports_share == is_share_due, is_share_due ? "it omits its share" : "it checks its share too early");
     require(lane_.verifies || lane_.reports_share || lane_.listings + lane_.reads == (coordinates ? 1U : 0U),
             "the snapshot lane makes ", lane_.listings + lane_.reads, " requests");
   }
   if (lane_.verifies) verified_ms_ = now_ms();
-  if (lane_.reports_share) share_reported_ms_ = now_ms();
+  if (lane_.reports_share) share_checked_ms_ = lane_.share_checked_ms;
   lane_ = {};
 }
 

@@ -44,6 +44,7 @@ class Monitor {
     std::uint64_t listings = 0;
     std::uint64_t reads = 0;
     std::uint64_t head_writes = 0;
+    std::int64_t share_checked_ms = 0;  // A repeated write reports an earlier check.
     bool checks_owner = false;
     bool verifies = false;
     bool reports_share = false;
@@ -92,7 +93,7 @@ class Monitor {
   std::int64_t hangs_since_ms_ = 0;
   std::int64_t owner_checked_ms_ = 0;
   std::int64_t verified_ms_ = 0;
-  std::int64_t share_reported_ms_ = 0;
+  std::int64_t share_checked_ms_ = 0;
   std::uint64_t failures_ = 0;
   std::uint64_t gaps_ = 0;
   int costly_rounds_ = 0;  // in a row

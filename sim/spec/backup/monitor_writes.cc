@@ -103,6 +103,7 @@ void Monitor::check_share_report(const backup::PutObject& put) {
   backup::format::ShareReport report;
   require(cluster_.level >= levels::shared_checks && report.ParseFromString(put.content) && report.node() == node_,
           put.path, " is malformed, or comes too early");
+  lane_.share_checked_ms = report.checked_ms();
   for (const std::uint32_t shard : report.intact_snapshots()) {
     require(timeline_.read_snapshots.contains({report.backup(), ShardId(shard)}), put.path,
             " vouches for the unread snapshot of shard ", shard);
