@@ -21,7 +21,7 @@ void FileKeeper::look(std::uint64_t hour, const ErasurePermit& permit) {
     look_at_owed();
     sweep(permit);
     if (std::exchange(hour_read_, hour) != hour) read_through(hour);
-    missing_ = compare_all();
+    missing_ = compare_due(hour);
   });
 }
 
@@ -76,7 +76,8 @@ void FileKeeper::look_at_owed() {
 }
 
 // Of a shard without a replica here there are no rows.
-std::optional<std::uint64_t> FileKeeper::compare(std::size_t node, ShardId shard) const {
+std::optional<std::uint64_t> FileKeeper::compare(std::size_t node, ShardId shard,
+                                                 const std::vector<std::uint8_t>* share) const {
   std::vector<NodeId> others = placement_.get()->nodes_of(shard);
   std::erase(others, nodes_[node].node);
   bool is_told = false;
@@ -105,13 +106,34 @@ std::optional<std::uint64_t> FileKeeper::compare(std::size_t node, ShardId shard
                    {{"file", absl::BytesToHexString(row.hash)}});
     }
   };
-  if (const RowScan scan = rows_.snapshot(node); !media::scan_references(shard, scan, visit)) {
+  const RowScan scan = rows_.snapshot(node);
+  const auto visit_byte = [&](std::uint8_t first_byte) { return media::scan_share(shard, first_byte, scan, visit); };
+  const bool is_read = share != nullptr && media::is_divided(shard, scan)
+                           ? std::ranges::all_of(*share, visit_byte)
+                           : media::scan_references(shard, scan, visit).has_value();
+  if (!is_read) {
     if (scan.was_replaced(shard)) return std::nullopt;  // The core has the new rows compared.
     logging::log(logging::Level::Error, "the file references of a shard are damaged: run chasqui cluster verify",
                  {{"shard", shard.value()}});
     return std::nullopt;
   }
   return is_stopping_ ? std::nullopt : std::optional(missing);
+}
+
+std::uint64_t FileKeeper::compare_due(std::uint64_t hour) {
+  const std::vector<std::uint8_t> share =
+      turns_.take(WallTime{static_cast<std::int64_t>(hour) * 3'600'000}, seconds(3'600));
+  const auto were_complete = std::exchange(complete_, {});
+  std::uint64_t missing = 0;
+  for (std::size_t node = 0; node < nodes_.size(); ++node) {
+    for (const ShardId shard : rows_.shards(node)) {
+      if (is_stopping_) return missing;
+      const auto lacking = compare(node, shard, were_complete.contains({node, shard}) ? &share : nullptr);
+      if (lacking == 0U) complete_.emplace(node, shard);
+      missing += lacking.value_or(0);
+    }
+  }
+  return missing;
 }
 
 std::uint64_t FileKeeper::compare_all() const {

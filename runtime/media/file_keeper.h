@@ -1,5 +1,6 @@
 // What should be here is here, and what nobody wants goes: the files of a process are compared with what its nodes'
-// stores say, when it starts and each hour, and read through within six days.
+// stores say, when it starts and each hour, and read through within six days. Of a large shard that lacked nothing,
+// each hour covers one share (core/media/shares.h).
 //
 // A file that is missing, or found damaged, is looked for in the object store, if there is one, and wanted from the
 // other replicas. core/media/retention.h decides which files are removed. On a thread of its own.
@@ -10,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,6 +19,7 @@
 #include "absl/status/status.h"
 #include "core/base/bounds.h"
 #include "core/io.h"
+#include "core/media/shares.h"
 #include "runtime/base/io_throttle.h"
 #include "runtime/base/shared_placement.h"
 #include "runtime/base/worker.h"
@@ -56,6 +59,8 @@ class FileKeeper {
   }
   // Reads all files on the calling thread. Returns how many are damaged or missing; those are fetched again.
   [[nodiscard]] std::uint64_t check_all(IoThrottle& throttle) const;
+  // The part of a look that requests the missing files. Returns their number. No look may run beside it.
+  [[nodiscard]] std::uint64_t compare_due(std::uint64_t hour);
   [[nodiscard]] std::uint64_t missing() const { return missing_; }  // at the last look
   // Soon; any thread. `is_question`: has_all_files() is called if none is missing.
   void look_at(std::size_t node, ShardId shard, bool is_question = false);
@@ -63,7 +68,9 @@ class FileKeeper {
  private:
   void look_at_owed();
   // Requests the missing files and returns their number, or nullopt if the shard's references cannot be verified.
-  [[nodiscard]] std::optional<std::uint64_t> compare(std::size_t node, ShardId shard) const;
+  // If `share` is given, it covers only the hashes of a large shard that have these first bytes.
+  [[nodiscard]] std::optional<std::uint64_t> compare(std::size_t node, ShardId shard,
+                                                     const std::vector<std::uint8_t>* share = nullptr) const;
   [[nodiscard]] std::uint64_t compare_all() const;
   void read_through(std::uint64_t hour);
   void sweep(const ErasurePermit& permit);
@@ -78,6 +85,8 @@ class FileKeeper {
   std::atomic<bool> is_stopping_{false};
   std::atomic<std::uint64_t> missing_{0};
   std::optional<std::uint64_t> hour_read_;
+  media::ShareTurns turns_;
+  std::set<std::pair<std::size_t, ShardId>> complete_;  // the replicas that lacked no file at the last look
   media::FileSweep sweep_;
   IoThrottle throttle_;
   Worker worker_{1, 1};

@@ -96,5 +96,28 @@ TEST(FileKeeper, a_file_with_right_sums_and_another_name_is_damaged) {
   EXPECT_EQ(t.look(hour_of(hash)), std::vector{hash});
 }
 
+TEST(FileKeeper, a_large_shard_is_compared_one_share_per_hour_until_a_file_is_missing) {
+  Keeping t;
+  const std::string popular = t.keep("forwarded");
+  state::Blob blob;
+  blob.set_size_bytes(9);
+  WriteBatch batch = storage::testing::applied(shard.value(), ++t.index, 1);
+  for (std::uint64_t user = 3; user < 3 + media::undivided_rows_max; ++user)
+    batch.put(keys::blob(shard, popular, ConversationId::direct(UserId(1), UserId(user))), blob.SerializeAsString());
+  t.store->store().write(batch);
+  const std::string hash = t.keep("hello");
+  const std::uint64_t turn = media::share_count + static_cast<std::uint8_t>(hash[0]) / (256 / media::share_count);
+
+  SharedPlacement placement;
+  placement.set(meta::Placement({{NodeId(1), 1}, {NodeId(2), 2}, {NodeId(3), 3}}));
+  FileKeeper keeper(t.files, t.rows, nullptr, {{NodeId(1), [](const BlobWanted&) {}, [](ShardId) {}}}, placement);
+  EXPECT_EQ(keeper.compare_due(turn - 2), 0U);
+  std::filesystem::remove(t.path_of(hash));
+  EXPECT_EQ(keeper.compare_due(turn - 1), 0U);
+  EXPECT_EQ(keeper.compare_due(turn), 1U);
+  EXPECT_EQ(keeper.compare_due(turn + 1), 1U);
+  keeper.stop();
+}
+
 }  // namespace
 }  // namespace chasqui::file_keeper_test

@@ -44,6 +44,14 @@ void ObjectAudit::forget_unreferenced() {
 }
 
 absl::Status ObjectAudit::run(std::uint64_t read_bytes, const PayForBytes& pay) {
+  return check_replicas(read_bytes, std::nullopt, pay);
+}
+
+absl::Status ObjectAudit::run_share(std::vector<std::uint8_t> first_bytes, const PayForBytes& pay) {
+  return check_replicas(0, std::move(first_bytes), pay);
+}
+
+absl::Status ObjectAudit::check_replicas(std::uint64_t read_bytes, const Share& share, const PayForBytes& pay) {
   coverage_ = {};
   budget_bytes_ = read_bytes;
   first_unread_.reset();
@@ -52,18 +60,11 @@ absl::Status ObjectAudit::run(std::uint64_t read_bytes, const PayForBytes& pay) 
   for (std::size_t node = 0; node < rows_.nodes(); ++node) {
     std::vector<ShardId> shards = rows_.shards(node);
     std::ranges::sort(shards);
-    for (const ShardId shard : shards) CHASQUI_TRY(check_replica(node, shard, pay));
+    for (const ShardId shard : shards) CHASQUI_TRY(check_replica(node, shard, share, pay));
   }
-  if (share_ && lost_.size() == remembered_losses_max) unremembered_ = std::max(unremembered_, unremembered_before);
+  if (share && lost_.size() == remembered_losses_max) unremembered_ = std::max(unremembered_, unremembered_before);
   if (read_bytes > 0) read_from_ = first_unread_.value_or(Position());
   return absl::OkStatus();
-}
-
-absl::Status ObjectAudit::run_share(std::vector<std::uint8_t> first_bytes, const PayForBytes& pay) {
-  share_ = std::move(first_bytes);
-  absl::Status status = run(0, pay);
-  share_.reset();
-  return status;
 }
 
 absl::Status ObjectAudit::check_file(const std::string& hash, const PayForBytes& pay) {
@@ -76,11 +77,11 @@ absl::Status ObjectAudit::check_file(const std::string& hash, const PayForBytes&
 }
 
 // A copy that replaces the replica interrupts the scan, so the new rows are checked from the beginning.
-absl::Status ObjectAudit::check_replica(std::size_t node, ShardId shard, const PayForBytes& pay) {
+absl::Status ObjectAudit::check_replica(std::size_t node, ShardId shard, const Share& share, const PayForBytes& pay) {
   for (const Coverage before = coverage_;; coverage_ = before) {
     const RowScan snapshot = rows_.snapshot(node);
-    if (share_ && media::is_divided(shard, snapshot)) {
-      for (const std::uint8_t byte : *share_) CHASQUI_TRY(check_rows(node, shard, snapshot, byte, pay));
+    if (share && media::is_divided(shard, snapshot)) {
+      for (const std::uint8_t byte : *share) CHASQUI_TRY(check_rows(node, shard, snapshot, byte, pay));
     } else {
       CHASQUI_TRY(check_rows(node, shard, snapshot, std::nullopt, pay));
     }

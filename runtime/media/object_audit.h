@@ -57,7 +57,9 @@ class ObjectAudit {
 
   [[nodiscard]] std::optional<StoredObject> object_for(const FileRow& row) const;  // none if a local disk has the file
   [[nodiscard]] bool is_referenced(const StoredObject& object) const;
-  [[nodiscard]] absl::Status check_replica(std::size_t node, ShardId shard, const PayForBytes& pay);
+  using Share = std::optional<std::vector<std::uint8_t>>;  // the first bytes of hashes; nullopt: all
+  [[nodiscard]] absl::Status check_replicas(std::uint64_t read_bytes, const Share& share, const PayForBytes& pay);
+  [[nodiscard]] absl::Status check_replica(std::size_t node, ShardId shard, const Share& share, const PayForBytes& pay);
   [[nodiscard]] absl::Status check_rows(std::size_t node, ShardId shard, const RowScan& snapshot,
                                         std::optional<std::uint8_t> first_byte, const PayForBytes& pay);
   // The objects are of one replica, and their hashes share the first `hash_digits` hexadecimal digits.
@@ -69,9 +71,8 @@ class ObjectAudit {
   const FileStore& files_;
   const FileRows& rows_;
   const Owner owner_;
-  std::map<std::string, Loss> lost_;                // by name; bounded
-  std::uint64_t unremembered_ = 0;                  // further losses
-  std::optional<std::vector<std::uint8_t>> share_;  // of this run
+  std::map<std::string, Loss> lost_;  // by name; bounded
+  std::uint64_t unremembered_ = 0;    // further losses
   Coverage coverage_;
   std::uint64_t budget_bytes_ = 0;
   Position read_from_;
