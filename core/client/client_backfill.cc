@@ -80,11 +80,14 @@ bool ClientImpl::on_backfill_page(MonoTime now, const HistoryPage& page, Outputs
     (void)expire_copy(event, clock_.at({now, own_wall_}));
     if (event.about().kind() == About::DELETION) inbox_.on_backfilled_deletion(filled.conversation, event);
     if (config_.takes_calls && !event.has_about()) phone_.on_event(call_context(now), filled.conversation, event);
+    count(filled.conversation, event, false, out);  // The events above the gap may all be reactions.
     if (UserId(event.sender()) != identity_.credentials().user) continue;
     receipts_.on_late_event(filled.conversation, seq);
     has_new_own |= receipts_.on_own_event(filled.conversation, seq);
   }
-  if (has_new_own) journal_.write(marks_record(filled.conversation));  // No replay will bring these events.
+  // No replay will bring these events.
+  if (has_new_own) journal_.write(marks_record(filled.conversation));
+  if (auto record = unread_.take_unrecorded(filled.conversation)) journal_.write(*record);
   return true;
 }
 

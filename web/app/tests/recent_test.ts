@@ -86,6 +86,9 @@ test('an_accepted_message_survives_an_offline_reload_before_its_event_arrives', 
   mode = 'down';
   await page.reload();
   await visitor.sees('accepted');
+  await visitor.picture('accepted_offline');
+  await page.setViewportSize({ width: 390, height: 844 });
+  await visitor.picture('accepted_offline_phone');
   mode = 'up';
   await scene.choir.send('later').until('delivered');
   await visitor.sees('later');
