@@ -184,6 +184,7 @@ void commit(State& state, LoggedCommand command) {
 void erase_old_events(State& state) {
   const std::int64_t before_ms =
       state.retention.period_s() == 0 ? 0 : state.now_ms - std::int64_t{1'000} * state.retention.period_s();
+  const bool sweeps_each_step = before_ms != 0 && state.retention.period_s() < 1'000;  // Otherwise see follow_floors().
   for (const auto& [id, conversation] : state.model.conversations()) {
     Seq seq;
     for (const Model::Event& event : conversation.events) {
@@ -193,7 +194,7 @@ void erase_old_events(State& state) {
       if (event.time.ms < before_ms && seq.value() > conversation.retention_seq)
         commit(state, LoggedRetention{id, before_ms});
     }
-    while (before_ms != 0 && state.model.can_raise_floor(id)) commit(state, LoggedRetention{id, 0});
+    while (sweeps_each_step && state.model.can_raise_floor(id)) commit(state, LoggedRetention{id, 0});
   }
 }
 

@@ -36,7 +36,7 @@ class Testbed {
   void check_altered_commands() { commands_.check(cluster_); }
   // Replaces all disks by a restore of the present state.
   void restore();
-  // After retention is turned off, a last sweep deletes rows that were erased before. Its time is not specified.
+  // With a long retention period or none, a sweep deletes the rows that were erased before at an unspecified time.
   void follow_floors();
   [[nodiscard]] testing::Nodes& cluster() { return cluster_; }
 

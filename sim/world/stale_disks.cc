@@ -9,7 +9,7 @@ namespace chasqui::sim {
 
 StaleDisks::StaleDisks(Course& course, Parts& world) : Part(course, world) {
   const auto item = std::ranges::find(plan_.items, ItemKind::StaleDisk, &Item::kind);
-  if (item == plan_.items.end() || !plan_.is_cluster()) return;
+  if (item == plan_.items.end() || !plan_.is_cluster() || plan_.nodes == 1) return;
   item_ = &*item;
   disks_.resize(plan_.nodes);
 }
