@@ -28,6 +28,12 @@ set(readers runtime/config/config.cc runtime/config/config_check.cc runtime/conf
 list(TRANSFORM readers PREPEND ${CMAKE_SOURCE_DIR}/)
 chasqui_fuzz(config SOURCES config_fuzz.cc ${readers}
   DEPS proto core_base absl::status absl::statusor absl::strings Threads::Threads tomlplusplus::tomlplusplus)
+set(scenario_readers runtime/config/config_text.cc runtime/config/limits_text.cc sim/cli/scenario_file.cc sim/plan/item_text.cc
+  sim/plan/line_problem.cc sim/plan/plan.cc sim/plan/plan_text.cc sim/scenario/compile.cc sim/scenario/scenario.cc
+  sim/scenario/step_parser.cc sim/scenario/verbs.cc)
+list(TRANSFORM scenario_readers PREPEND ${CMAKE_SOURCE_DIR}/)
+chasqui_fuzz(scenario SOURCES scenario_fuzz.cc ${scenario_readers}
+  DEPS proto core_base absl::status absl::statusor absl::strings absl::str_format tomlplusplus::tomlplusplus)
 set(proxy_parsers net/address.cc net/http/proxy_protocol.cc net/http/trusted_proxies.cc)
 list(TRANSFORM proxy_parsers PREPEND ${CMAKE_SOURCE_DIR}/)
 chasqui_fuzz(proxy SOURCES proxy_fuzz.cc ${proxy_parsers} DEPS core_base absl::status absl::statusor absl::strings Threads::Threads)

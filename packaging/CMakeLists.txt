@@ -16,6 +16,7 @@ install(SCRIPT ${CMAKE_CURRENT_BINARY_DIR}/server_files.cmake COMPONENT server)
 install(FILES chasqui.sysusers DESTINATION lib/sysusers.d RENAME chasqui.conf COMPONENT server)
 install(TARGETS chasqui COMPONENT client)
 install(TARGETS chasqui-sim COMPONENT sim)
+install(DIRECTORY ${CMAKE_SOURCE_DIR}/sim/examples DESTINATION share/doc/chasqui-sim COMPONENT sim)
 
 set(completions)
 foreach(shell_file bash=chasqui zsh=_chasqui fish=chasqui.fish)

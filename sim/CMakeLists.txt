@@ -46,26 +46,38 @@ else()
 endif()
 target_link_libraries(sim_core INTERFACE ${rooms})
 
-# The page of `run --html`, as text in the program.
+# The page of `run --html`, and the table of invariants that `why` quotes, as text in the program.
 set(film "// Written by CMake.\n#include <string_view>\n\nnamespace chasqui::sim {\n")
-foreach(kind html css js)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS film/film.${kind})
-  file(READ film/film.${kind} text)
-  string(APPEND film "extern const std::string_view film_${kind};\n"
-    "const std::string_view film_${kind} = R\"film(${text})film\";\n")
-endforeach()
-file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/film_page.cc CONTENT "${film}}  // namespace chasqui::sim\n" @ONLY)
+function(embed_text name)
+  set(texts "")
+  foreach(file ${ARGN})
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
+    file(READ ${file} text)
+    if(file MATCHES "\\.js$")
+      string(REGEX REPLACE "\n(import [^\n]*|export )" "\n" text "${text}")
+    endif()
+    string(APPEND texts "${text}")
+  endforeach()
+  set(film "${film}extern const std::string_view ${name};\nconst std::string_view ${name} = R\"film(${texts})film\";\n" PARENT_SCOPE)
+endfunction()
+embed_text(film_html film/film.html)
+embed_text(film_css film/film.css)
+embed_text(film_js film/elements.js film/chart.js film/cluster.js film/sequence.js film/film.js)
+embed_text(simulator_reference ../docs/internals/simulator_reference.md)
+string(APPEND film "}  // namespace chasqui::sim\n")
+file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/film_page.cc CONTENT "@film@" @ONLY)
 
-chasqui_library(sim SUBDIRS api world plan hostile trace disk invariants canaries report shrink explain history_file model film rehearsal TEST_DEPS sim_core TEST_LABELS sim release_too
+chasqui_library(sim SUBDIRS api world plan hostile trace disk invariants canaries report shrink explain history_file model film scenario TEST_DEPS sim_core TEST_LABELS sim release_too
   LONG_TESTS lies_test.cc regions_test.cc shrink/shrink_test.cc history_file/history_file_test.cc world_test.cc world/phones_test.cc
-    world/hardware_test.cc world/blobs_test.cc rehearsal/own_cluster_test.cc plan/plan_test.cc film/film_test.cc explain/explain_test.cc
+    world/hardware_test.cc world/blobs_test.cc plan/plan_test.cc film/film_test.cc explain/explain_test.cc
   DEPS core_testing core_backup core_client core_restore proto api_proto backup_proto absl::status absl::statusor absl::strings absl::btree absl::flat_hash_map absl::str_format)
 target_sources(sim PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/film_page.cc)
 add_subdirectory(model)
 add_subdirectory(spec)
 file(GLOB cli CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cli/*.cc)
 add_library(sim_cli STATIC ${cli})
-target_sources(sim_cli PRIVATE ${CMAKE_SOURCE_DIR}/runtime/config/config_text.cc)  # an operator's file is read as chasquid reads its own
+target_sources(sim_cli PRIVATE ${CMAKE_SOURCE_DIR}/runtime/config/config_text.cc
+  ${CMAKE_SOURCE_DIR}/runtime/config/limits_text.cc)  # an operator's file is read as chasquid reads its own
 find_package(tomlplusplus REQUIRED)
 target_link_libraries(sim_cli PUBLIC sim PRIVATE chasqui_warnings tomlplusplus::tomlplusplus)
 chasqui_unity(sim_cli)
@@ -97,6 +109,8 @@ if(wanted)
   set_tests_properties(sim.diverge PROPERTIES LABELS "release;sim" TIMEOUT 120)
   add_test(NAME sim.own_cluster COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_own_cluster $<TARGET_FILE:chasqui-sim>)
   set_tests_properties(sim.own_cluster PROPERTIES LABELS "release;sim" TIMEOUT 60)
+  add_test(NAME sim.scenarios COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_scenarios.py $<TARGET_FILE:chasqui-sim>)
+  set_tests_properties(sim.scenarios PROPERTIES LABELS "release;sim" TIMEOUT 300 PROCESSORS 2)
   add_test(NAME sim.slow_nodes COMMAND chasqui-sim run --slow-nodes --seeds 1..9)
   set_tests_properties(sim.slow_nodes PROPERTIES LABELS "release;sim" TIMEOUT 180)
   file(GLOB regressions CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/regressions/*.txt)

@@ -4,25 +4,33 @@
 #include <google/protobuf/stubs/logging.h>
 
 #include <cstdio>
+#include <filesystem>
 #include <fstream>
 #include <optional>
 #include <sstream>
 
+#include "absl/strings/str_cat.h"
+#include "runtime/config/config_text.h"
 #include "sim/cli/canaries.h"
-#include "sim/cli/cluster_file.h"
 #include "sim/cli/diverging.h"
 #include "sim/cli/histories.h"
 #include "sim/cli/marks.h"
 #include "sim/cli/options.h"
+#include "sim/cli/recorded_run.h"
 #include "sim/cli/rehearse.h"
+#include "sim/cli/scenario_commands.h"
+#include "sim/cli/scenario_file.h"
 #include "sim/cli/seeds.h"
 #include "sim/cli/shrinking.h"
 #include "sim/cli/stopwatch.h"
+#include "sim/cli/trials.h"
 #include "sim/explain/why.h"
-#include "sim/film/film.h"
+#include "sim/plan/item_text.h"
 #include "sim/plan/plan_text.h"
 #include "sim/report/regression.h"
 #include "sim/report/report.h"
+#include "sim/scenario/answer.h"
+#include "sim/scenario/single_faults.h"
 
 // jemalloc reads this before main(). Nodes take turns, each on other pages of memory, so huge pages save TLB misses.
 extern "C" {
@@ -32,38 +40,40 @@ const char* malloc_conf = "thp:always,metadata_thp:auto";
 namespace chasqui::sim {
 namespace {
 
-// False: told on stderr.
-bool write_page(const std::string& path, const std::string& page) {
-  std::ofstream file(path, std::ios::binary);
-  file << page;
-  if (file.flush()) return true;
-  std::fprintf(stderr, "chasqui-sim: cannot write %s: check that its directory exists and is writable\n", path.c_str());
-  return false;
+void print_warnings(const std::vector<std::string>& warnings) {
+  constexpr std::size_t printed_max = 10;
+  for (std::size_t i = 0; i < std::min(warnings.size(), printed_max); ++i)
+    std::fprintf(stderr, "warning: %s\n", warnings[i].c_str());
+  if (warnings.size() > printed_max)
+    std::fprintf(stderr, "warning: %zu more items were skipped or reinterpreted\n", warnings.size() - printed_max);
 }
 
-int run_plan(const Options& options, const Plan& plan, const std::string& replay) {
+// `fault`: the scenario from which the plan was compiled, if any.
+int run_plan(const Options& options, const Plan& plan, const std::string& replay,
+             const scenario::Scenario* fault = nullptr) {
+  RecordedRun recorded(options, plan, fault == nullptr ? scenario::Names(plan) : scenario::Names(*fault));
   WorldOptions world_options = options.world_options();
-  if (options.trace) {
-    world_options.trace = [](Time at, const std::string& line) {
-      std::fprintf(stderr, "%12.6f  %s\n", static_cast<double>(at) / 1e9, line.c_str());
-    };
-  }
-  HistoryFile history;
-  if (!options.history.empty() && !history.open(options.history, settle_bound_of(plan), replay)) return 3;
-  history.watch(world_options);
-  Film film(plan);
-  if (!options.html.empty()) film.watch(world_options);
+  if (!recorded.begin(replay, world_options)) return 3;
   const Stopwatch stopwatch;
-  const Report report = World(plan, world_options).run();
+  Report report;
+  std::optional<scenario::Trial> trial;
+  if (fault == nullptr) {
+    report = World(plan, world_options).run();
+  } else {
+    trial = scenario::play(*fault, plan.seed, world_options, &report);
+  }
   const Elapsed elapsed = stopwatch.elapsed();
-  if (!history.close(report)) return 3;
-  if (!options.html.empty() && !write_page(options.html, film.page(report, replay))) return 3;
+  const bool is_violated = trial ? trial->violation.starts_with('I') : !report.verdict.violations.empty();
+  if (!recorded.end(report, trial ? caption_of(*fault, *trial) : caption_of(plan, report), is_violated)) return 3;
+  if (!options.file.empty() && report.ending == Ending::Over) print_warnings(item_warnings(plan, report.items));
   if (options.print_hash) {
     std::printf("%s\n", report.hash.hex().c_str());
   } else {
     const std::string text =
         options.json ? report_json(plan, report, elapsed, replay) : report_text(plan, report, elapsed, replay);
     std::fputs(text.c_str(), stdout);
+    if (trial && !options.json)
+      std::printf("\n%s\n%s", fault->title.c_str(), scenario::measures_text(*fault, {*trial}).c_str());
   }
   return report.verdict.outcome == Outcome::Ok ? 0 : 1;
 }
@@ -74,33 +84,54 @@ std::optional<Plan> plan_of(const Options& options) {
   std::ifstream file(options.file);
   std::ostringstream text;
   text << file.rdbuf();
-  auto plan = parse_any_plan(text.str());
+  const absl::StatusOr<std::string> clean = clean_config_text(text.str(), options.file);
+  auto plan = parse_any_plan(clean.ok() ? *clean : text.str());
   if (plan.ok()) return *std::move(plan);
   std::fprintf(stderr, "%s: %s\n", options.file.c_str(), std::string(plan.status().message()).c_str());
   return std::nullopt;
 }
 
-// Of an operator's own cluster: all single faults, or one as any other plan.
-int run_own_cluster(const Options& options) {
-  const absl::StatusOr<OwnCluster> cluster = read_cluster_file(options.config);
-  if (!cluster.ok()) {
-    std::fprintf(stderr, "chasqui-sim: %s\n", std::string(cluster.status().message()).c_str());
-    return 2;
+int refuse(const std::string& why) {
+  std::fprintf(stderr, "chasqui-sim: %s\n", why.c_str());
+  return 2;
+}
+
+// A file without steps gives the table of single faults, or one of them as any other plan.
+int run_scenario_file(const Options& options, const std::string& path) {
+  if (!options.generator_option.empty())
+    return refuse(options.generator_option +
+                  " cannot be combined with --config or a scenario, which defines the whole run");
+  std::error_code ignored;
+  if (std::filesystem::equivalent(path, options.html, ignored) ||
+      std::filesystem::equivalent(path, options.history, ignored))
+    return refuse("the output would replace " + path + ": choose another name for it");
+  const absl::StatusOr<scenario::Scenario> cluster = read_scenario_file(path);
+  if (!cluster.ok()) return refuse(std::string(cluster.status().message()));
+  if (!cluster->steps.empty() && options.fault)
+    return refuse(path + " has steps of its own: remove them, or omit --fault");
+  if (!cluster->steps.empty()) return run_scenario_command(options, *cluster, path);
+  if (!options.fault && options.command == Options::Command::Run) {
+    if (RecordedRun::is_requested(options))
+      std::fputs("warning: --html, --history and --trace are ignored without --fault N\n", stderr);
+    return rehearse(options, *cluster);
   }
-  if (!options.fault) return rehearse(options, *cluster);
-  const std::vector<SingleFault> faults = single_faults(*cluster);
-  if (*options.fault >= faults.size()) {
-    std::fprintf(stderr, "chasqui-sim: --fault %zu is out of range: pass a number from 0 to %zu\n", *options.fault,
-                 faults.size() - 1);
-    return 2;
-  }
-  const Plan plan = plan_with(*cluster, faults[*options.fault]);
+  if (!options.fault)
+    return refuse(
+        path +
+        " has no steps. Add some, or pass --fault N to `run` or `plan`; `chasqui-sim run FILE` lists the faults");
+  const std::vector<scenario::Scenario> faults = single_faults(*cluster);
+  if (*options.fault >= faults.size())
+    return refuse(
+        absl::StrCat("--fault ", *options.fault, " is out of range: pass a number from 0 to ", faults.size() - 1));
+  const Plan plan = compile(faults[*options.fault], seeds_of(options, 1).front()).plan;
   if (options.command == Options::Command::Plan) {
     std::fputs(print_plan(plan).c_str(), stdout);
     return 0;
   }
   return run_plan(options, plan,
-                  "chasqui-sim run --config " + options.config + " --fault " + std::to_string(*options.fault));
+                  absl::StrCat("chasqui-sim run --config ", path, " --fault ", *options.fault,
+                               options.has_seeds ? absl::StrCat(" --seed ", plan.seed) : ""),
+                  &faults[*options.fault]);
 }
 
 int print_hashes(const Options& options) {
@@ -144,7 +175,10 @@ int run(int argc, char** argv) {
   if (options->command == Options::Command::Marks) return run_marks(*options);
   if (options->command == Options::Command::Answers) return run_answers(*options);
   if (options->command == Options::Command::Judge) return run_judge(*options);
-  if (!options->config.empty()) return run_own_cluster(*options);
+  if (options->command == Options::Command::Steps) return print_steps();
+  if (!options->config.empty()) return run_scenario_file(*options, options->config);
+  if (!options->file.empty() && options->command != Options::Command::Records && is_scenario_file(options->file))
+    return run_scenario_file(*options, options->file);
   if (options->many) return run_seeds(*options);
   if (options->command == Options::Command::Regressions) return run_regressions(*options);
   if (options->command == Options::Command::Hashes) return print_hashes(*options);
@@ -164,6 +198,7 @@ int run(int argc, char** argv) {
     case Options::Command::Hashes:
     case Options::Command::Diverge:
     case Options::Command::Judge:
+    case Options::Command::Steps:
     case Options::Command::Regressions: break;
     case Options::Command::Why: std::fputs(explain(*plan, options->world_options()).c_str(), stdout); return 0;
   }

@@ -98,9 +98,11 @@ struct VirtualNode {
     std::uint64_t version = 0;  // of the store
   };
   std::optional<Image> image;
-  bool damaged = false;      // a record of its log is
-  std::string lost;          // what it had acknowledged and its disk has no more
-  bool refused = false;      // it has said DATA_LOSS, or its disk was emptied and the others refuse it
+  bool damaged = false;         // a record of its log is
+  std::string lost;             // what it had acknowledged and its disk has no more
+  bool refused = false;         // it has said DATA_LOSS, or its disk was emptied and the others refuse it
+  bool is_powered_off = false;  // Its machine does not even refuse connections.
+  Time down_until = 0;
   bool is_outside = false;   // of its cluster: it starts once it has joined
   bool wiped = false;        // its disk is empty when it starts next
   bool keeps_blobs = false;  // although it is wiped

@@ -41,7 +41,8 @@ Report World::run() {
     const std::uint64_t sign_up_ms = device->person < 2 ? 0
                                                         : below(course.noise(Concern::Operators, device->person + 1, 0),
                                                                 plan.knobs.sign_up_s * 1'000 + 1);
-    world.logins.set_call(*device, static_cast<Time>(below(bits, 100) + sign_up_ms) * millisecond);
+    const Time cells_added = plan.is_scenario() && !plan.regions.empty() ? 8 * second : 0;
+    world.logins.set_call(*device, cells_added + static_cast<Time>(below(bits, 100) + sign_up_ms) * millisecond);
   }
   for (const auto& hostile : world.hostiles) world.logins.set_call(hostile->device, 200 * millisecond);
   for (std::size_t i = 0; i < plan.items.size(); ++i) {
@@ -60,6 +61,8 @@ Report World::run() {
     world.traffic.count_each_minute();
     world.recovery_points.sample();
     world.survey.sample();
+    world.outcomes.sample();
+    if (course.healed() && world.outcomes.majority_loss().at != 0) course.end(Ending::Stopped);  // It cannot settle.
   }
   world.traffic.count();
 
@@ -71,6 +74,11 @@ Report World::run() {
   report.cells = world.operators.cells().all().size();
   report.fatal_pairs = world.operators.fatal_pairs();
   report.marks = world.rare_branches.reached();
+  report.items = world.outcomes.all();
+  for (const auto& node : world.nodes) {
+    if (node->refused) report.lost_nodes.insert(node->index);
+  }
+  report.majority_loss = world.outcomes.majority_loss();
   return report;
 }
 

@@ -17,6 +17,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +25,7 @@
 #include "core/node.h"
 #include "sim/event_queue.h"
 #include "sim/history.h"
+#include "sim/item_outcome.h"
 #include "sim/judge.h"
 #include "sim/plan/plan.h"
 #include "sim/trace/trace_hash.h"
@@ -105,6 +107,9 @@ struct Report {
   std::map<std::string, std::uint64_t> answers;  // that nodes have given, by request and code
   std::uint64_t records = 0;                     // of the trace hash
   ProgressCounts progress;
+  std::vector<ItemOutcome> items;      // in the order of the plan
+  std::set<std::uint32_t> lost_nodes;  // that never start again
+  MajorityLoss majority_loss;          // only in the plan of a scenario
 };
 
 class Course;

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/nearest_word.h"
 #include "core/base/text.h"
 #include "runtime/config/config_keys.h"
 #include "runtime/config/config_text.h"
@@ -15,39 +16,12 @@ namespace chasqui {
 
 namespace {
 
-std::size_t edit_distance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> row(b.size() + 1);
-  for (std::size_t j = 0; j <= b.size(); j++) {
-    row[j] = j;
-  }
-  for (std::size_t i = 1; i <= a.size(); i++) {
-    std::size_t diagonal = std::exchange(row[0], i);
-    for (std::size_t j = 1; j <= b.size(); j++) {
-      const std::size_t changed = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
-      diagonal = row[j];
-      row[j] = std::min({changed, row[j] + 1, row[j - 1] + 1});
-    }
-  }
-  return row[b.size()];
-}
-
 std::string nearest_key(std::string_view unknown) {
-  std::string best;
-  std::size_t best_distance = std::string::npos;
-  const auto consider = [&](std::string_view key) {
-    if (const std::size_t distance = edit_distance(unknown, key); distance < best_distance) {
-      best_distance = distance;
-      best = std::string(key);
-    }
-  };
-  for (const KeyRow& row : config_key_rows()) {
-    consider(row.path);
-  }
-  consider(limits_profile_row().path);
-  for (const LimitRow& row : limit_rows()) {
-    consider(absl::StrCat("limits.", text(row.name)));
-  }
-  return best;
+  std::vector<std::string> keys;
+  for (const KeyRow& row : config_key_rows()) keys.emplace_back(row.path);
+  keys.emplace_back(limits_profile_row().path);
+  for (const LimitRow& row : limit_rows()) keys.push_back(absl::StrCat("limits.", text(row.name)));
+  return nearest_word(unknown, keys);
 }
 
 // Goes through the document once, so that nothing in it stays unread.

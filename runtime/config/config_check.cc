@@ -5,6 +5,7 @@
 #include "net/http/trusted_proxies.h"
 #include "runtime/config/cluster_config.h"
 #include "runtime/config/config.h"
+#include "runtime/config/limits_text.h"
 #include "runtime/config/object_config.h"
 
 namespace chasqui {
@@ -41,26 +42,7 @@ absl::Status check_config(const Config& config) {
   if (config.data_dir.empty()) {
     return absl::InvalidArgumentError("data_dir is empty: set it to a directory path");
   }
-  const Limits& limits = config.limits;
-  if (limits.websocket_message_bytes_max < limits.message_bytes_max + 1'024) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "limits.websocket_message_bytes_max is ", limits.websocket_message_bytes_max,
-        ": it must be at least limits.message_bytes_max (", limits.message_bytes_max, ") plus 1024 bytes of overhead"));
-  }
-  if (limits.election_timeout_ms < 3 * limits.heartbeat_ms) {
-    return absl::InvalidArgumentError(absl::StrCat("limits.election_timeout_ms is ", limits.election_timeout_ms,
-                                                   ": it must be at least three times limits.heartbeat_ms (",
-                                                   limits.heartbeat_ms, ")"));
-  }
-  if (limits.idle_timeout_ms <= limits.ping_interval_ms) {
-    return absl::InvalidArgumentError(absl::StrCat("limits.idle_timeout_ms is ", limits.idle_timeout_ms,
-                                                   ": it must be greater than limits.ping_interval_ms (",
-                                                   limits.ping_interval_ms, ")"));
-  }
-  if (limits.password_bytes_min < 8) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("limits.password_bytes_min is ", limits.password_bytes_min, ": it must be at least 8"));
-  }
+  if (absl::Status status = check_limits(config.limits); !status.ok()) return status;
   if (absl::Status status = check_object_store(config); !status.ok()) {
     return status;
   }

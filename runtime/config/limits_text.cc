@@ -139,6 +139,29 @@ bool is_shared_limit(const LimitRow& row) {
   return std::ranges::count(shared_limits, row.member) > 0;
 }
 
+absl::Status check_limits(const Limits& limits) {
+  if (limits.websocket_message_bytes_max < limits.message_bytes_max + 1'024) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "limits.websocket_message_bytes_max is ", limits.websocket_message_bytes_max,
+        ": it must be at least limits.message_bytes_max (", limits.message_bytes_max, ") plus 1024 bytes of overhead"));
+  }
+  if (limits.election_timeout_ms < 3 * limits.heartbeat_ms) {
+    return absl::InvalidArgumentError(absl::StrCat("limits.election_timeout_ms is ", limits.election_timeout_ms,
+                                                   ": it must be at least three times limits.heartbeat_ms (",
+                                                   limits.heartbeat_ms, ")"));
+  }
+  if (limits.idle_timeout_ms <= limits.ping_interval_ms) {
+    return absl::InvalidArgumentError(absl::StrCat("limits.idle_timeout_ms is ", limits.idle_timeout_ms,
+                                                   ": it must be greater than limits.ping_interval_ms (",
+                                                   limits.ping_interval_ms, ")"));
+  }
+  if (limits.password_bytes_min < 8) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("limits.password_bytes_min is ", limits.password_bytes_min, ": it must be at least 8"));
+  }
+  return absl::OkStatus();
+}
+
 std::string limits_markdown() {
   std::string out =
       "# Limits\n\n"

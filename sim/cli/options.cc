@@ -166,7 +166,8 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
                   "Print only the trace hash, or one SEED HASH line per seed if there are several");
     lying(sub);
   };
-  CLI::App* run = app.add_subcommand("run", "Generate a plan (topology, workload and faults) from a seed and run it");
+  CLI::App* run = app.add_subcommand(
+      "run", "Play a scenario file, or generate a plan (topology, workload and faults) from a seed and run it");
   drawn(run);
   running(run);
   run->add_option("--seeds", seeds, "Run the inclusive range of seeds A..B, each in its own process");
@@ -176,19 +177,21 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
       ->check(CLI::Range(1, 1'000'000));
   run->add_flag("--keep-going", options.keep_going, "Continue with the remaining seeds after a seed fails");
   run->add_option("-j,--jobs", options.jobs,
-                  "Number of parallel processes for --seeds, --from-text or --config (default: 1)")
+                  "Number of parallel processes for --seeds, --from-text or --config (default: 1, or one per CPU core "
+                  "for a file)")
       ->check(CLI::Range(1, 1'024));
   run->add_option("--wall-seconds", options.wall_seconds, "Start no new seed after this many seconds of real time");
-  CLI::App* plan = app.add_subcommand("plan", "Print the plan of a seed as editable text");
+  CLI::App* plan = app.add_subcommand("plan", "Print the plan of a seed or a scenario as editable text");
   drawn(plan);
   std::size_t fault = 0;
   for (CLI::App* sub : {run, plan}) {
-    sub->add_option(
-           "--config", options.config,
-           "Simulate the cluster described in this TOML file, one fault at a time (see docs/internals/simulator.md)")
+    sub->add_option("file,--config", options.config,
+                    "Scenario in TOML. If it has no steps, each single fault is played in turn (see "
+                    "docs/operating/scenarios.md)")
         ->type_name("FILE");
     sub->add_option("--fault", fault, "Select one fault by its number in the output of `run --config`");
   }
+  CLI::App* steps = app.add_subcommand("steps", "List the faults and operator actions that a scenario can have");
   CLI::App* replay = app.add_subcommand("replay", "Run a plan file written by `plan` or `shrink`");
   replay->add_option("file", options.file, "Plan file or regression file")->required()->check(CLI::ExistingFile);
   running(replay);
@@ -213,21 +216,24 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
   }
   // A plan from a file, or a seed's.
   const auto explaining = [&](CLI::App* sub) {
-    sub->add_option("file", options.file, "Plan file (default: the plan generated from --seed)")
+    sub->add_option("file", options.file, "Plan file or scenario (default: the plan generated from --seed)")
         ->check(CLI::ExistingFile);
     drawn(sub);
     lying(sub);
   };
   CLI::App* shrink =
-      app.add_subcommand("shrink", "Minimize a failing plan so that it still violates the same invariant");
+      app.add_subcommand("shrink", "Minimize a failing plan or scenario so that it still fails in the same way");
   explaining(shrink);
   shrink->add_option("-o,--out", options.out, "Write the minimized plan to this file (default: stdout)");
   shrink->add_option("-j,--jobs", shrink_jobs, "Number of parallel processes (default: one per CPU core)")
       ->check(CLI::Range(1, 1'024));
   shrink->add_option("--wall-seconds", options.wall_seconds,
                      "Start no new run after this many seconds of real time (default: 60)");
-  CLI::App* why = app.add_subcommand("why", "Print the events that led to an invariant violation");
+  CLI::App* why =
+      app.add_subcommand("why", "Print the events that led to an invariant violation, or to a scenario's longest wait");
   explaining(why);
+  for (CLI::App* sub : {shrink, why})
+    sub->add_option("--seeds", seeds, "For a scenario: choose the worst of the seeds A..B");
   CLI::App* diverge = app.add_subcommand("diverge", "Run a seed twice and print the first event that differs");
   drawn(diverge, "--seed,seed");
   diverge->add_option("--against", options.against, "Use this chasqui-sim executable for the second run")
@@ -262,7 +268,7 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
   for (CLI::App* sub : {run, replay}) {
     sub->add_option("--history", options.history,
                     "Write the history of the run to this file, for `judge` (see docs/internals/history.md)");
-    sub->add_option("--html", options.html, "Write an HTML visualization of nodes, leaders, faults and message paths")
+    sub->add_option("--html", options.html, "Write a page that shows the waits, faults, servers and message paths")
         ->type_name("FILE");
     sub->add_flag("--devices-judge", options.devices_judge,
                   "Check only the events that devices observe, as `judge` does, and ignore node internals");
@@ -284,7 +290,7 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
       {shrink, Options::Command::Shrink},   {why, Options::Command::Why},
       {diverge, Options::Command::Diverge}, {records, Options::Command::Records},
       {hashes, Options::Command::Hashes},   {regressions, Options::Command::Regressions},
-      {judge, Options::Command::Judge}};
+      {judge, Options::Command::Judge},     {steps, Options::Command::Steps}};
   for (const auto& [sub, command] : commands) {
     if (*sub) options.command = command;
   }
@@ -304,21 +310,24 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
   if (plan_class == "hostile") options.overrides.plan_class = PlanClass::Hostile;
   if (plan_class == "beyond") options.overrides.plan_class = PlanClass::Beyond;
   warn_of_ignored_options(options.overrides);
-  for (const CLI::App* sub : {run, plan}) {
-    if (sub->count("--fault") > 0) options.fault = fault;
-    if (options.config.empty() || !*sub) continue;
-    for (const char* drawn_by_seed : {"--seed", "--nodes", "--shards", "--devices", "--seconds", "--class",
-                                      "--changing", "--cells", "--isolated-regions", "--slow-nodes", "--growth"}) {
-      if (sub->count(drawn_by_seed) > 0)
-        return refuse(std::string(drawn_by_seed) + " cannot be combined with --config, which defines the whole run");
-    }
+  const CLI::App* given = app.get_subcommands().front();
+  const auto is_passed = [given](const char* name) {
+    const CLI::Option* option = given->get_option_no_throw(name);
+    return option != nullptr && option->count() > 0;
+  };
+  if (is_passed("--fault")) options.fault = fault;
+  options.has_seeds = is_passed("--seed") || is_passed("--seeds") || is_passed("--from-text");
+  options.has_jobs = is_passed("--jobs");
+  for (const char* name : {"--nodes", "--shards", "--devices", "--seconds", "--class", "--changing", "--cells",
+                           "--isolated-regions", "--slow-nodes", "--growth"}) {
+    if (is_passed(name)) options.generator_option = name;
   }
+  if ((*shrink || *why) && !seeds.empty() && options.file.empty())
+    return refuse("--seeds requires a scenario here: pass --seed N");
   if (options.fault && options.config.empty()) return refuse("--fault requires --config FILE");
-  if (*plan && !options.config.empty() && !options.fault)
-    return refuse("`plan --config` requires --fault N. Run `chasqui-sim run --config FILE` to list the faults");
   options.last_seed = options.first_seed;
   if (options.command == Options::Command::Shrink) options.jobs = shrink_jobs;
-  options.many = *run && (!seeds.empty() || !options.from_text.empty());
+  options.many = *run && options.config.empty() && (!seeds.empty() || !options.from_text.empty());
   if (*run && !options.from_text.empty()) {
     options.first_seed = seed_of(options.from_text);
     options.last_seed = options.first_seed + count - 1;

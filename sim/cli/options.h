@@ -25,11 +25,15 @@ struct Options {
     Records,
     Hashes,
     Regressions,
-    Judge
+    Judge,
+    Steps
   } command = Command::Run;
   std::uint64_t first_seed = 0;
-  std::uint64_t last_seed = 0;  // included
-  bool many = false;            // --seeds
+  std::uint64_t last_seed = 0;   // included
+  bool many = false;             // --seeds
+  bool has_seeds = false;        // They were passed, and are not the default.
+  bool has_jobs = false;         // likewise
+  std::string generator_option;  // one of those that were passed and shape a generated plan; empty: none
   PlanOverrides overrides;
   Lie lie = Lie::None;
   std::string canary;              // of run and replay; empty: none

@@ -1,148 +1,125 @@
 #include "sim/cli/rehearse.h"
 
-#include <sys/wait.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
-#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "sim/cli/worker.h"
-#include "sim/rehearsal/pauses.h"
+#include "absl/strings/str_format.h"
+#include "core/base/shell_word.h"
+#include "sim/cli/trials.h"
+#include "sim/history_file/json_fields.h"
+#include "sim/scenario/answer.h"
+#include "sim/scenario/single_faults.h"
 
 namespace chasqui::sim {
 namespace {
 
-// What a child tells its parent; plain bytes, one write, so that those of several do not mix.
-struct Noticed {
-  std::size_t fault = 0;
-  double longest_s = 0;
-  double until_well_s = 0;
-  std::uint64_t accepted = 0;
-  std::uint64_t refused = 0;
-  std::uint64_t lost = 0;
-  char violation[400] = "";
+using scenario::Measure;
+using scenario::padded;
+using scenario::Trial;
+
+constexpr std::uint32_t table_seeds = 3;
+constexpr std::size_t table_servers_max = 50;
+
+struct TableRow {
+  std::size_t number = 0;
+  const scenario::Scenario& fault;
+  const std::vector<Trial>& trials;
+
+  [[nodiscard]] scenario::Spread operator[](Measure measure) const { return spread_of(trials, measure); }
+  [[nodiscard]] const Trial& worst() const { return worst_trial(fault, trials); }
+  [[nodiscard]] bool waits_until_the_end() const {
+    return std::ranges::any_of(trials, [](const Trial& trial) { return trial.waits_for_step.has_value(); });
+  }
+  [[nodiscard]] bool is_permanent() const { return worst().outage.at != 0; }
+  [[nodiscard]] bool has_happened() const {
+    return fault.steps.empty() || worst().steps.front().state == ItemOutcome::State::Done;
+  }
 };
 
-Noticed played(const Options& options, const OwnCluster& cluster, const std::vector<SingleFault>& faults,
-               std::size_t number) {
-  Pauses pauses(fault_begins);
-  WorldOptions world_options = options.world_options();
-  world_options.stop_at_violation = false;
-  world_options.on_fact = [&](Time at, const Fact& fact) { pauses.see(at, fact); };
-  const Report report = World(plan_with(cluster, faults[number]), world_options).run();
-  pauses.end(report.simulated);
-  Noticed noticed;
-  noticed.fault = number;
-  noticed.longest_s = static_cast<double>(pauses.longest()) / 1e9;
-  noticed.until_well_s = static_cast<double>(pauses.until_well()) / 1e9;
-  noticed.accepted = pauses.accepted();
-  noticed.refused = pauses.refused();
-  noticed.lost = pauses.lost();
-  if (!report.verdict.violations.empty()) {
-    std::snprintf(noticed.violation, sizeof noticed.violation, "%s", report.verdict.violations.front().what.c_str());
-  }
-  return noticed;
+std::string json_row(const TableRow& row) {
+  const auto in_seconds = [](std::int64_t ns) { return static_cast<double>(ns) / 1e9; };
+  const auto quoted = [](const std::string& value) {
+    const std::string object = JsonLine().text("", value).str();
+    return object.substr(4, object.size() - 5);
+  };
+  return absl::StrFormat(
+      "{\"fault\":%d,\"what\":%s,\"longest_pause_s\":%.3f,\"well_after_s\":%.3f,\"accepted\":%d,\"refused\":%d,"
+      "\"lost\":%d,"
+      "\"violation\":%s,\"median_pause_s\":%.3f,\"people_waiting\":%d,\"until_fault_ends\":%s,\"permanent_outage\":%s,"
+      "\"happened\":%s}\n",
+      row.number, quoted(row.fault.title), in_seconds(row[Measure::LongestWait].worst),
+      in_seconds(row[Measure::NormalAfter].worst), row.worst().accepted, row[Measure::Refused].worst,
+      row[Measure::Lost].worst, quoted(row.worst().violation), in_seconds(row[Measure::LongestWait].median),
+      row[Measure::PeopleWaiting].worst, row.waits_until_the_end() ? "true" : "false",
+      row.is_permanent() ? "true" : "false", row.has_happened() ? "true" : "false");
 }
 
-// How many are on the screen: those of the longest line.
-std::size_t columns(const std::string& text) {
-  return static_cast<std::size_t>(std::ranges::count_if(text, [](char c) { return (c & 0xc0) != 0x80; }));
-}
-
-std::string json_string(const std::string& text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') out += '\\';
-    if (static_cast<unsigned char>(c) >= 0x20) out += c;
-  }
-  return out + "\"";
-}
-
-void print(const Options& options, const std::vector<SingleFault>& faults, const Noticed& noticed, std::size_t width) {
-  const std::string& words = faults[noticed.fault].words;
-  if (options.json) {
-    std::printf(
-        "{\"fault\":%zu,\"what\":%s,\"longest_pause_s\":%.3f,\"well_after_s\":%.3f,\"accepted\":%llu,"
-        "\"refused\":%llu,\"lost\":%llu,\"violation\":%s}\n",
-        noticed.fault, json_string(words).c_str(), noticed.longest_s, noticed.until_well_s,
-        static_cast<unsigned long long>(noticed.accepted), static_cast<unsigned long long>(noticed.refused),
-        static_cast<unsigned long long>(noticed.lost), json_string(noticed.violation).c_str());
-  } else {
-    std::printf("%3zu %s%*s %8.1f s %8.1f s %5llu%s\n", noticed.fault, words.c_str(),
-                static_cast<int>(width - columns(words)), "", noticed.longest_s, noticed.until_well_s,
-                static_cast<unsigned long long>(noticed.lost),
-                noticed.refused == 0 ? "" : absl::StrCat("  (", noticed.refused, " refused)").c_str());
-    if (noticed.violation[0] != 0)
-      std::printf("    a fault of Chasqui itself, please report it: %s\n", noticed.violation);
-  }
-  std::fflush(stdout);
+std::string text_row(const TableRow& row, std::int64_t width) {
+  std::string out = absl::StrCat(padded(absl::StrCat(row.number), -3), " ", padded(row.fault.title, width));
+  const auto add = [&](Measure measure, std::int64_t value, std::int64_t columns) {
+    out += padded(value_text(measure, value), -columns);
+  };
+  add(Measure::LongestWait, row[Measure::LongestWait].worst, 11);
+  add(Measure::NormalAfter, row[Measure::NormalAfter].worst, 11);
+  add(Measure::Lost, row[Measure::Lost].worst, 6);
+  add(Measure::LongestWait, row[Measure::LongestWait].median, 9);
+  add(Measure::PeopleWaiting, row[Measure::PeopleWaiting].worst, 9);
+  if (row[Measure::Refused].worst > 0) absl::StrAppend(&out, "  (", row[Measure::Refused].worst, " refused)");
+  if (row.waits_until_the_end()) out += "  until the fault ends";
+  if (row.is_permanent())
+    out += row.worst().outage.shards > 0 ? "  chat stops permanently" : "  the cluster map needs a rescue";
+  if (!row.has_happened()) absl::StrAppend(&out, "\n    this fault was ", step_text(row.fault, row.trials, 0));
+  if (!row.worst().violation.empty())
+    absl::StrAppend(&out, "\n    a fault of Chasqui itself, please report it: ", row.worst().violation);
+  return out + "\n";
 }
 
 }  // namespace
 
-int rehearse(const Options& options, const OwnCluster& cluster) {
-  const std::vector<SingleFault> faults = single_faults(cluster);
-  std::size_t width = 0;
-  for (const SingleFault& fault : faults) width = std::max(width, columns(fault.words));
+int rehearse(const Options& options, const scenario::Scenario& cluster) {
+  if (cluster.servers.size() > table_servers_max) {
+    std::fprintf(stderr,
+                 "chasqui-sim: the table of single faults takes at most %zu servers, but the file has %zu: add steps "
+                 "to play one scenario\n",
+                 table_servers_max, cluster.servers.size());
+    return 2;
+  }
+  const std::vector<scenario::Scenario> faults = single_faults(cluster);
+  const std::vector<std::uint64_t> seeds = seeds_of(options, cluster.seeds.value_or(table_seeds));
+  std::int64_t width = 0;
+  for (const scenario::Scenario& fault : faults) width = std::max(width, scenario::columns_of(fault.title));
   if (!options.json) {
-    const std::size_t zones = cluster.zones().size();
-    std::printf("%zu server%s in %zu zone%s, %u shards; %u people write %g messages a second\n", cluster.servers.size(),
-                cluster.servers.size() == 1 ? "" : "s", zones, zones == 1 ? "" : "s", cluster.shards, cluster.people,
-                static_cast<double>(cluster.messages_per_1000_s) / 1'000);
-    std::printf("%*s %10s %10s %5s\n", static_cast<int>(width + 4), "", "longest", "all well", "");
-    std::printf("%*s %10s %10s %5s\n", static_cast<int>(width + 4), "", "pause", "after", "lost");
-    std::fflush(stdout);
+    const std::string margin = padded("", width + 4);
+    std::printf(
+        "%s\n%s    longest   all well         median   people\n%s      pause      after  lost    pause  waiting\n",
+        cluster_text(cluster).c_str(), margin.c_str(), margin.c_str());
   }
-  int pipe[2];
-  if (::pipe(pipe) != 0) {
-    std::perror("pipe");
-    return 3;
-  }
-  // Each child takes every so-manieth fault.
-  for (std::uint32_t child = 0; child < options.jobs; ++child) {
-    const pid_t pid = fork_worker();
-    if (pid < 0) {
-      std::perror("fork");
-      return 3;
-    }
-    if (pid != 0) continue;
-    ::close(pipe[0]);
-    for (std::size_t number = child; number < faults.size(); number += options.jobs) {
-      const Noticed noticed = played(options, cluster, faults, number);
-      (void)!::write(pipe[1], &noticed, sizeof noticed);
-    }
-    ::_exit(0);
-  }
-  ::close(pipe[1]);
-  std::map<std::size_t, Noticed> early;
-  std::size_t next = 0;
   bool is_well = true;
-  Noticed worst;
-  for (Noticed noticed; ::read(pipe[0], &noticed, sizeof noticed) == static_cast<ssize_t>(sizeof noticed);) {
-    early[noticed.fault] = noticed;
-    for (auto it = early.find(next); it != early.end(); it = early.find(++next)) {
-      print(options, faults, it->second, width);
-      is_well = is_well && it->second.lost == 0 && it->second.violation[0] == 0;
-      if (it->second.longest_s > worst.longest_s) worst = it->second;
-      early.erase(it);
-    }
-  }
-  ::close(pipe[0]);
-  while (::wait(nullptr) > 0) {
-  }
-  if (next != faults.size()) {
-    std::fprintf(stderr, "chasqui-sim: the simulation of this fault exited without a result: %s\n",
-                 faults[next].words.c_str());
-    return 3;
-  }
+  std::string notable;  // It leaves out faults of all servers, whose result is obvious.
+  std::int64_t notable_wait = -1;
+  const bool has_run = play_all(options, faults, seeds, [&](std::size_t number, const std::vector<Trial>& trials) {
+    const TableRow row{number, faults[number], trials};
+    std::fputs((options.json ? json_row(row) : text_row(row, width)).c_str(), stdout);
+    std::fflush(stdout);
+    is_well = is_well && row.worst().violation.empty() && (row.is_permanent() || row[Measure::Lost].worst == 0);
+    const bool hits_all = number > 0 && cluster.servers.size() > 1 &&
+                          row.fault.steps.front().servers.size() == cluster.servers.size() &&
+                          row.fault.steps.front().every == 0;
+    if (hits_all || row.is_permanent() || row[Measure::LongestWait].worst <= notable_wait) return;
+    notable_wait = row[Measure::LongestWait].worst;
+    notable = absl::StrCat("--fault ", number, " --seed ", row.worst().seed);
+  });
+  if (!has_run) return 3;
   if (!options.json) {
-    std::printf("\nthe worst to look at: chasqui-sim run --config %s --fault %zu --html fault.html\n",
-                options.config.c_str(), worst.fault);
+    std::printf("\nThe columns give the worst of %zu seed%s, except for the median.\n", seeds.size(),
+                seeds.size() == 1 ? "" : "s");
+    for (const std::string& warning : fatal_zones(cluster)) std::puts(warning.c_str());
+    std::printf("the worst to look at: chasqui-sim run --config %s %s --html fault.html\n",
+                shell_word(options.config).c_str(), notable.c_str());
   }
   return is_well ? 0 : 1;
 }

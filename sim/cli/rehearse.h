@@ -1,12 +1,12 @@
-// `run --config`: every single fault in an operator's own cluster, and what its people would notice.
+// `run --config FILE`: the table of what each single fault would mean for the people on a cluster.
 #pragma once
 
 #include "sim/cli/options.h"
-#include "sim/rehearsal/own_cluster.h"
+#include "sim/scenario/scenario.h"
 
 namespace chasqui::sim {
 
-// 0: nothing was lost, and no invariant violated.
-[[nodiscard]] int rehearse(const Options& options, const OwnCluster& cluster);
+// Returns the exit code: 1 if a fault that the cluster should survive loses a message or violates an invariant.
+int rehearse(const Options& options, const scenario::Scenario& cluster);
 
 }  // namespace chasqui::sim

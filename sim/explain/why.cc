@@ -14,13 +14,17 @@
 #include "sim/explain/event_words.h"
 
 namespace chasqui::sim {
+
+extern const std::string_view simulator_reference;  // written by CMake
+
 namespace {
 
 constexpr std::size_t slice_events_max = 24;
 constexpr std::size_t naming_events_max = 10;
 constexpr std::size_t fault_events_max = 6;
+constexpr std::size_t listed_faults_max = 12;
 constexpr std::size_t lines_of_event_max = 6;
-constexpr std::size_t columns_max = 200;
+constexpr std::size_t columns_max = 240;
 
 bool all_of(std::string_view text, const char* characters) {
   return !text.empty() && text.find_first_not_of(characters) == std::string_view::npos;
@@ -46,7 +50,10 @@ class Teller {
     current_.event = event;
   }
   void line(const std::string& line) {
-    fault_ = fault_ || absl::StartsWith(line, "fault:");
+    if (absl::StartsWith(line, "fault:")) {
+      fault_ = true;
+      fault_lines_.emplace_back(current_.event.at, line.substr(7));
+    }
     current_.names = current_.names || speaks_of(line, names_);
     // A scenario is one long event, of which the first line and the last ones matter.
     if (current_.lines.size() == 64) {
@@ -61,6 +68,7 @@ class Teller {
     return kept_;
   }
   [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
+  [[nodiscard]] const std::vector<std::pair<Time, std::string>>& fault_lines() const { return fault_lines_; }
 
  private:
   void finish_event() {
@@ -88,6 +96,7 @@ class Teller {
   std::map<std::uint64_t, Told> kept_;
   std::deque<std::uint64_t> naming_;
   std::deque<std::uint64_t> faults_;
+  std::vector<std::pair<Time, std::string>> fault_lines_;
 };
 
 std::string cut(const std::string& line) {
@@ -107,6 +116,9 @@ void print(const Teller::Told& told, const std::vector<std::string>& names, std:
     if (i < told.lines.size() && !known && chosen.size() < lines_of_event_max) chosen.push_back(i);
   };
   choose(0);
+  for (std::size_t i = 0; i < told.lines.size(); ++i) {
+    if (absl::StartsWith(told.lines[i], "fault:")) choose(i);
+  }
   for (std::size_t back = 1; told.dropped > 0 && back < lines_of_event_max; ++back) choose(told.lines.size() - back);
   for (std::size_t i = 0; i < told.lines.size(); ++i) {
     if (speaks_of(told.lines[i], names)) choose(i);
@@ -122,6 +134,35 @@ void print(const Teller::Told& told, const std::vector<std::string>& names, std:
                     told.dropped > 0 ? " more, which --trace prints" : " more");
   }
   out += '\n';
+}
+
+// Its row in the manual's table.
+std::string invariant_text(int number) {
+  const std::string start = absl::StrCat("\n| I", number, " | ");
+  const std::size_t at = simulator_reference.find(start);
+  if (at == std::string_view::npos) return "";
+  const std::string_view row = simulator_reference.substr(at + start.size());
+  return absl::StrCat("I", number, " requires: ", std::string(row.substr(0, row.find(" |\n"))), "\n");
+}
+
+// Lists the last faults. A loss of synced entries may lie far back, so those are counted apart, and only of the shard
+// that the violation names.
+std::string faults_text(std::vector<std::pair<Time, std::string>> faults, const std::string& violation) {
+  const auto is_loss = [](const auto& fault) { return absl::StrContains(fault.second, "drops the synced"); };
+  const bool names_shard = absl::StrContains(violation, "shard ");
+  std::erase_if(faults, [&](const auto& fault) {
+    return is_loss(fault) && names_shard && !speaks_of(violation, {fault.second.substr(fault.second.rfind("shard "))});
+  });
+  if (faults.empty()) return "No fault came before it.\n";
+  std::string out;
+  std::size_t losses = 0, others = 0;
+  for (auto fault = faults.rbegin(); fault != faults.rend(); ++fault) {
+    if (++(is_loss(*fault) ? losses : others) > listed_faults_max) continue;
+    out = absl::StrFormat("%5d.%06d  %s\n%s", fault->first / second, fault->first % second / microsecond, fault->second,
+                          out);
+  }
+  return (std::max(losses, others) > listed_faults_max ? "The last faults before it:\n" : "The faults before it:\n") +
+         out;
 }
 
 }  // namespace
@@ -169,10 +210,11 @@ std::string explain(const Plan& plan, WorldOptions options) {
   std::string out;
   absl::StrAppendFormat(&out, "%s at %d.%06d s: %s\n", report.verdict.text(), first.at / second,
                         first.at % second / microsecond, first.what);
+  absl::StrAppend(&out, invariant_text(first.number), faults_text(teller.fault_lines(), first.what));
   absl::StrAppend(
-      &out, all.size(), " of ", causes.events(),
-      " events led there: the slice back from the violation, the last faults, and the last events that name ",
-      teller.names().empty() ? "nothing" : teller.names().front(), " (*)\n");
+      &out, all.size(), " of ", causes.events(), " events led there: its direct causes and the last faults",
+      teller.names().empty() ? "" : ", and the last events that name " + teller.names().front() + " (*)", ".\n",
+      "`#54 <- #52` means that event 52 caused event 54. After a name, `<-` marks an input and `->` an output.\n");
   for (const auto& [order, told] : all) print(told, teller.names(), out);
   return out;
 }

@@ -1,74 +1,73 @@
-// A run as one page for a browser, without anything from elsewhere: which nodes were up and who led what, what was
-// between them, and each message's way, along a line of time. Made for up to 20 nodes.
+// Records a run, and presents it as one self-contained page or as the story of one message.
 //
-// The page is film.html with film.css and film.js, which CMake puts into the program.
+// The page is film.html with film.css and the scripts beside it, which CMake puts into the program.
 #pragma once
 
-#include <cstdint>
-#include <map>
+#include <cstddef>
+#include <optional>
 #include <string>
-#include <tuple>
-#include <utility>
 #include <vector>
 
-#include "sim/history.h"
+#include "sim/film/message_paths.h"
+#include "sim/film/timeline.h"
 #include "sim/plan/plan.h"
+#include "sim/scenario/names.h"
 #include "sim/world.h"
 
 namespace chasqui::sim {
 
+// What the page says about a run.
+struct Caption {
+  struct Fault {
+    std::string label;
+    Time from = 0;
+    Time to = 0;
+    std::string outcome = {};
+  };
+  std::string title;
+  std::string summary;
+  bool is_ok = true;
+  std::string verdict;
+  std::vector<std::string> remarks = {};
+  std::vector<Fault> faults = {};
+  std::string replay = {};       // the command that runs it again
+  std::string explanation = {};  // of a violation, as `why` prints it
+};
+// For a plan that has no scenario. It lists the faults of servers and links that have happened.
+[[nodiscard]] Caption caption_of(const Plan& plan, const Report& report);
+
 class Film {
  public:
-  static constexpr std::size_t messages_max = 1'000;  // the first ones; the page says how many there were
+  Film(Plan plan, scenario::Names names);
+  Film(const Film&) = delete;
+  Film& operator=(const Film&) = delete;
 
-  explicit Film(const Plan& plan) : plan_(plan) {}
-
-  // Sees what `options` tells from now on, beside whoever sees it already.
+  // Records the run that uses these options. Their earlier observer still sees each fact.
   void watch(WorldOptions& options);
-  // `replay`: the command that runs it again.
-  [[nodiscard]] std::string page(const Report& report, const std::string& replay) const;
+  void finish(const Report& report);
+
+  [[nodiscard]] std::string page(const Caption& caption) const;
+
+  // The message that waited longest for its acknowledgement, or for its delivery.
+  [[nodiscard]] std::optional<std::size_t> slowest(bool by_delivery) const;
+  [[nodiscard]] std::optional<std::size_t> first_refused() const;
+  [[nodiscard]] std::optional<std::size_t> last_slow() const;
+  [[nodiscard]] std::string story(std::size_t message) const;
 
  private:
-  struct Step {
-    Time at = 0;
-    std::string who;  // "node 3", "device 7"
-    std::string what;
-  };
-  struct Message {
-    std::string text;
-    std::vector<Step> steps;
-  };
-  struct Span {
-    std::uint32_t a = 0;
-    std::uint32_t b = 0;  // of a path
-    std::string what;
-    Time from = 0;
-    Time to = 0;  // 0: it lasts
-  };
-  struct Lead {
-    Time at = 0;
-    std::uint32_t node = 0;
-    std::uint64_t shard = 0;
-    bool begins = false;
-  };
+  [[nodiscard]] std::vector<std::size_t> shown_messages() const;
+  [[nodiscard]] std::string message_json(std::size_t message) const;
+  [[nodiscard]] std::string servers_json() const;
+  [[nodiscard]] std::string links_json(bool by_zone) const;
+  [[nodiscard]] std::string shards_json() const;
+  [[nodiscard]] std::uint64_t microseconds(Time at) const;
 
-  void see(Time at, const Fact& fact);
-  void see_messages(Time at, const Fact& fact);
-  void note(Time at, std::string who, std::string what) { notes_.push_back({at, std::move(who), std::move(what)}); }
-  void end(std::vector<Span>& spans, Time at, std::uint32_t a, std::uint32_t b, const std::string& what);
-
-  Plan plan_;
-  std::vector<Span> spans_;  // of nodes
-  std::vector<Span> paths_;  // between processes
-  std::vector<Lead> leads_;
-  std::vector<Step> notes_;
-  std::vector<Message> messages_;
-  std::uint64_t sent_ = 0;
-  // Where a message is found again: its text is another than that of every other, its device numbers it, and so nodes
-  // know it.
-  std::map<std::string, std::size_t> by_text_;
-  std::map<std::tuple<std::uint32_t, ConversationId, OutboxSeq>, std::size_t> by_number_;
-  std::map<SendKey, std::size_t> by_key_;
+  const Plan plan_;
+  const scenario::Names names_;
+  Timeline timeline_{plan_};
+  MessagePaths paths_{plan_, names_, timeline_};
+  Time end_ = 0;
+  Time violated_at_ = 0;
 };
 
 }  // namespace chasqui::sim

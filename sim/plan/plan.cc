@@ -1,5 +1,7 @@
 #include "sim/plan/plan.h"
 
+#include <string_view>
+
 namespace chasqui::sim {
 
 const char* word(ItemKind kind) {
@@ -26,6 +28,21 @@ bool is_deed(ItemKind kind) {
   CHASQUI_SIM_DEEDS(CHASQUI_SIM_DEED)
 #undef CHASQUI_SIM_DEED
   return false;
+}
+
+bool subject_is_node(ItemKind kind) {
+  switch (kind) {
+#define CHASQUI_SIM_ITEM(name, word, meaning) \
+  case ItemKind::name: return std::string_view(meaning).find("node `subject`") != std::string_view::npos;
+    CHASQUI_SIM_ITEMS(CHASQUI_SIM_ITEM)
+#undef CHASQUI_SIM_ITEM
+  }
+  return false;
+}
+
+bool object_is_node(ItemKind kind) {
+  return kind == ItemKind::Cut || kind == ItemKind::CutRanges || kind == ItemKind::LinkBreak ||
+         kind == ItemKind::LinkStall;
 }
 
 const char* word(PlanClass plan_class) {

@@ -148,7 +148,13 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
   X(SignUp, "sign_up", "a stranger at node `subject` asks once for the username `object`, which others want too")      \
   X(CloseCell, "close_cell", "an operator says once that cell `object` is closed; size 1: that it is open")            \
   X(Degrade, "degrade", "the machine of node `subject` has slowness `object` (slowness.h) of `size` ms for `length`")  \
-  X(SetClocks, "set_clocks", "an operator sets the wall clocks of all nodes right")
+  X(SetClocks, "set_clocks", "an operator sets the wall clocks of all nodes right")                                    \
+  X(PowerOff, "power_off", "the machine of node `subject` loses power for `length`, and nobody is notified")           \
+  X(Destroy, "destroy", "the machine of node `subject` is permanently lost, even if a shard needs it")                 \
+  X(MoveFrom, "move_from", "an operator moves the replica of shard `object` from node `size` to node `subject`")       \
+  X(CutRanges, "cut_ranges",                                                                                           \
+    "for `length`, nothing passes from `size` / 65536 processes, beginning with that of node `subject`, to `size` % "  \
+    "65536 processes, beginning with that of node `object`")
 
 enum class ItemKind : std::uint8_t {
 #define CHASQUI_SIM_ITEM(name, word, meaning) name,
@@ -164,8 +170,18 @@ enum class ItemKind : std::uint8_t {
 inline constexpr std::uint32_t split_bits = 63;
 
 [[nodiscard]] constexpr bool is_cut(ItemKind kind) {
-  return kind == ItemKind::Cut || kind == ItemKind::Isolate || kind == ItemKind::Split;
+  return kind == ItemKind::Cut || kind == ItemKind::Isolate || kind == ItemKind::Split || kind == ItemKind::CutRanges;
 }
+[[nodiscard]] constexpr bool changes_the_map(ItemKind kind) {
+  using enum ItemKind;
+  return kind == Join || kind == Drain || kind == Remove || kind == Move || kind == MoveFrom || kind == AddCell ||
+         kind == CloseCell;
+}
+inline constexpr std::uint64_t cut_range_factor = 65'536;
+
+// Whether the subject of such an item is a node. Otherwise it is a device, or unused.
+[[nodiscard]] bool subject_is_node(ItemKind kind);
+[[nodiscard]] bool object_is_node(ItemKind kind);
 
 struct Item {
   Time at = 0;            // with `mark`: at the so-manieth time that it is reached
@@ -229,6 +245,7 @@ struct Item {
   X(local_ms, 0, "most that a message within one region may take (I67); devices then stay in their region")            \
   X(healed_ms, 0, "the highest p95 of sends once the cluster has healed around a slow node (I72)")                     \
   X(lasting_from_s, 0, "from then on, no rare branch or aimed fault happens, and links time out as real ones do")      \
+  X(scenario, 0, "1: connections fail as real ones do, and operators await a response; 2: the members change too")     \
   X(few, 0, "most that is kept where a bound of the core (CHASQUI_FEW) allows more; 0: as much as the bound")
 
 struct Knobs {
@@ -262,7 +279,11 @@ struct Plan {
     return process + knobs.joiners <= process_of(nodes - 1);
   }
   // Its nodes, or where its shards lie. Only such a plan has a reason not to wait the usual five minutes for a node.
-  [[nodiscard]] bool changes() const { return limits.gone_after_ms < Limits().gone_after_ms; }
+  [[nodiscard]] bool changes() const { return limits.gone_after_ms < Limits().gone_after_ms || knobs.scenario == 2; }
+  [[nodiscard]] bool is_scenario() const { return knobs.scenario != 0; }  // It was compiled from one (sim/scenario/).
+  [[nodiscard]] bool keeps_devices_in_region() const {
+    return knobs.local_ms != 0 || (is_scenario() && !regions.empty());
+  }
   // How many clusters there are; and person p lives at cluster p % clusters().
   [[nodiscard]] std::uint32_t clusters() const { return is_cluster() ? 1 : nodes; }
   [[nodiscard]] std::uint32_t cluster_of(std::uint32_t person) const { return person % clusters(); }

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/text.h"
+#include "sim/plan/line_problem.h"
 
 namespace chasqui::sim {
 namespace {
@@ -43,11 +44,13 @@ class Parser {
     for (const std::string& line : Words(absl::StrSplit(text(whole), '\n'))) {
       ++line_number;
       if (line.empty() || line[0] == '#') continue;
-      const Words words = absl::StrSplit(line, ' ', absl::SkipEmpty());
+      const std::string content = line.substr(0, line.find('#'));
+      const Words words = absl::StrSplit(content, absl::ByAnyChar(" \t\r"), absl::SkipEmpty());
       if (words.empty()) continue;
       if (!take(words)) {
         return absl::InvalidArgumentError(absl::StrCat("plan, line ", line_number, ": cannot parse '", line,
-                                                       "'. Run `chasqui-sim plan` to see the format"));
+                                                       "': ", line_problem(words),
+                                                       ". Run `chasqui-sim plan` to see the format"));
       }
     }
     if (const std::string fault = find_fault(); !fault.empty())
@@ -160,6 +163,7 @@ class Parser {
       return "it needs at least one second, node, shard and device";
     if (plan_.knobs.round_ns == 0 || plan_.knobs.per_process == 0)
       return "the knobs round_ns and per_process must be at least 1";
+    if (const char* limit = zero_limit(plan_.limits)) return absl::StrCat("the limit ", limit, " must be at least 1");
     if (!plan_.zones.empty() && plan_.process_of(plan_.nodes - 1) >= plan_.zones.size())
       return "`zones` must cover every process";
     if (!plan_.regions.empty() && !do_regions_fit())
@@ -179,7 +183,8 @@ class Parser {
       if (item.at < last)
         return absl::StrCat("item ", item.at, " follows item ", last, ": sort the items by their time or K");
       last = item.at;
-      if (item.subject >= plan_.owners.size())
+      const bool is_a_node = subject_is_node(item.kind) && item.subject < plan_.nodes;
+      if (item.subject >= plan_.owners.size() && !is_a_node)
         return absl::StrCat("the subject of item ", item.at, " must be below ", plan_.owners.size());
     }
     return {};

@@ -28,23 +28,9 @@ std::uint32_t behind(std::uint32_t number, std::uint32_t gone) {
 
 }  // namespace
 
-bool subject_is_node(ItemKind kind) {
-  switch (kind) {
-#define CHASQUI_SIM_ITEM(name, word, meaning) \
-  case ItemKind::name: return std::string_view(meaning).find("node `subject`") != std::string_view::npos;
-    CHASQUI_SIM_ITEMS(CHASQUI_SIM_ITEM)
-#undef CHASQUI_SIM_ITEM
-  }
-  return false;
-}
-
 bool subject_is_device(ItemKind kind) {
   return !subject_is_node(kind) && kind != ItemKind::NoQuorum && kind != ItemKind::LeaderParts &&
          kind != ItemKind::Api && kind != ItemKind::Retention && kind != ItemKind::Grants;
-}
-
-bool object_is_node(ItemKind kind) {
-  return kind == ItemKind::Cut || kind == ItemKind::LinkBreak || kind == ItemKind::LinkStall;
 }
 
 std::optional<Plan> without_items(const Plan& plan, std::size_t from, std::size_t count) {

@@ -96,7 +96,10 @@ void Connections::connect_arrives(Connection& connection) {
     world_.nodes.taps()[node.index].session_opened(connection.session, is_hostile(connection.device));
     world_.nodes.feed(node, SessionOpened{connection.session, address_of(connection.device + 1)});
   }
-  push(now() + frame_delay(device), EventKind::ConnectAnswered, 0, connection.id);
+  // A machine without power does not respond, so the attempt lasts until the client gives up.
+  const bool is_unanswered = plan_.is_scenario() && !node.up() && node.is_powered_off;
+  push(now() + (is_unanswered ? client::Config().request_timeout.ns : frame_delay(device)), EventKind::ConnectAnswered,
+       0, connection.id);
 }
 
 void Connections::connect_answered(Connection& connection) {
@@ -338,7 +341,16 @@ void Connections::node_dies(const VirtualNode& node) {
     if (connection == nullptr || connection->node != node.index || !connection->node_open) continue;
     connection->node_open = false;
     world_.devices.at(connection->device).left_at = now();
-    cut(*connection, true, second);
+    if (!plan_.is_scenario()) {
+      cut(*connection, true, second);
+      continue;
+    }
+    // The kernel resets the connections of a killed process. Without power, that happens only after the next boot.
+    connection->cut = true;
+    ++breaks_;
+    const Time reset_at = node.is_powered_off ? node.down_until : now();
+    const Time learns_at = std::max(reset_at, connection->down.last_arrival());
+    push(learns_at + frame_delay(world_.devices.at(connection->device)), EventKind::DeviceLearns, 0, connection->id);
   }
 }
 

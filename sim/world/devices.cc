@@ -33,7 +33,7 @@ Devices::Devices(Course& course, Parts& world) : Part(course, world) {
     device->index = i;
     device->person = plan_.owners[i];
     device->node = (plan_.is_cluster() ? i : device->person) % plan_.nodes;
-    if (plan_.knobs.local_ms != 0) next_server(*device);
+    if (plan_.keeps_devices_in_region()) next_server(*device);
     device->first = !has_first[device->person];
     has_first[device->person] = true;
     all_.push_back(std::move(device));
@@ -54,7 +54,7 @@ void Devices::next_server(Device& device) const {
   if (!plan_.is_cluster()) return;
   do {
     device.node = (device.node + 1) % plan_.nodes;
-  } while (plan_.knobs.local_ms != 0 &&
+  } while (plan_.keeps_devices_in_region() &&
            plan_.region_of(plan_.process_of(device.node)) != plan_.region_of_person(device.person));
 }
 

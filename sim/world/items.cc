@@ -1,6 +1,7 @@
 #include "sim/world/items.h"
 
 #include "absl/strings/str_cat.h"
+#include "sim/plan/item_text.h"
 #include "sim/world/parts.h"
 #include "sim/world/scenarios.h"
 
@@ -21,7 +22,7 @@ bool may_fail_requests(ItemKind kind) {
   constexpr ItemKind kinds[] = {Crash,         PowerCut,  Pause,     Stop,        SlowDisk,    StuckDisk,
                                 StuckPrefetch, FullDisk,  SlowCpu,   FrozenClock, Cut,         Isolate,
                                 Split,         LinkBreak, LinkStall, NoQuorum,    LeaderParts, LostFiles,
-                                RottenFiles,   Degrade,   WallJump,  SetClocks};
+                                RottenFiles,   Degrade,   WallJump,  SetClocks,   PowerOff,    CutRanges};
   return std::ranges::count(kinds, kind) > 0;
 }
 
@@ -39,7 +40,13 @@ Item aimed_at(Item item, std::uint32_t reached_by) {
 
 void Items::start(const Item& item, std::uint32_t reached_by) {
   if (healed()) return;  // its time was rounded to that of the healing, or beyond
-  reached_by != 0 && hits_node_at_mark(item.kind) ? start(aimed_at(item, reached_by)) : start(item);
+  if (reached_by != 0 && hits_node_at_mark(item.kind)) {
+    world_.outcomes.done(item);
+    start(aimed_at(item, reached_by));
+  } else {
+    if (!world_.outcomes.starts(item) && plan_.is_scenario()) return;
+    start(item);
+  }
   if (is_cut(item.kind) && plan_.is_cluster())
     push(now() + item.length, EventKind::ItemEnds, reached_by, number_of(item));
 }
@@ -109,6 +116,8 @@ void Items::start(const Item& item) {
 
     // What befalls nodes.
     case ItemKind::Crash: return world_.processes.crash(node, item.length, false);
+    case ItemKind::PowerOff: return world_.processes.crash(node, item.length, true);
+    case ItemKind::Destroy: return world_.operators.switch_off(plan_.process_of(node.index));
     case ItemKind::PowerCut: return world_.processes.cut_power(item.length);
     case ItemKind::Pause: return world_.processes.pause(node, item);
     case ItemKind::Stop: return world_.processes.stop(node, item);
@@ -143,12 +152,14 @@ void Items::start(const Item& item) {
     case ItemKind::Remove:
     case ItemKind::AddCell:
     case ItemKind::CloseCell:
+    case ItemKind::MoveFrom:
     case ItemKind::Move: return world_.operators.say(item);
     case ItemKind::Vanish: return world_.operators.vanish(item);
 
     // What befalls the paths between them.
     case ItemKind::Cut:
     case ItemKind::Isolate:
+    case ItemKind::CutRanges:
     case ItemKind::Split: return world_.peers.part(item);
     case ItemKind::LinkBreak: return world_.peers.break_link(item);
     case ItemKind::LinkStall: return world_.peers.stall_link(item);
@@ -167,8 +178,7 @@ void Items::end(const Item& item) {
   if (item.kind == ItemKind::Wipe) return world_.stores.say_so(item);
   if (item.kind == ItemKind::Corrupt || item.kind == ItemKind::Rot) return world_.repairs.tick();
   if (item.kind == ItemKind::StaleDisk) return world_.stale_disks.advance(node);
-  if (item.kind == ItemKind::Join || item.kind == ItemKind::Remove || item.kind == ItemKind::AddCell)
-    return world_.operators.say(item);
+  if (changes_the_map(item.kind)) return world_.operators.say(item);
   if (healed()) return;
   if (item.kind == ItemKind::Destination) return world_.archives.end_fault(item);
   if (item.kind == ItemKind::Twin) return world_.phones.end_copy(item);
@@ -180,9 +190,7 @@ void Items::end(const Item& item) {
 }
 
 void Items::tell(const Item& item, const VirtualNode& node) const {
-  if (tracing()) {
-    trace(absl::StrCat("fault: ", word(item.kind), " ", item.subject, " for ", item.length / millisecond, " ms"));
-  }
+  if (tracing()) trace(absl::StrCat(is_fault(item.kind) ? "fault: " : "workload: ", describe(item, plan_)));
   if (may_fail_requests(item.kind)) see(ServerFaultBegan{node.index, 0});
   if (item.kind == ItemKind::FrozenClock) see(ClockFrozen{node.index, item.length});
   const bool clock_lags = item.kind == ItemKind::FrozenClock && item.length > 4 * second;

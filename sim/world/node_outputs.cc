@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/describe.h"
+#include "sim/trace/peer_text.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
@@ -28,7 +28,7 @@ void Nodes::carry_out(VirtualNode& node, Time at, Outputs& outputs) {
     message.clear();
   };
   for (Output& output : outputs) {
-    if (tracing()) trace(absl::StrCat("node ", node.index, " -> ", describe(output)));
+    if (tracing()) trace(absl::StrCat("node ", node.index, " -> ", describe_for_trace(output)));
     if (auto* send = std::get_if<SessionSend>(&output)) {
       if (Auditor* auditor = world_.auditors.of_session(node, send->session)) {
         world_.auditors.hears(node, *auditor, send->bytes);
@@ -91,6 +91,8 @@ void Nodes::carry_out(VirtualNode& node, Time at, Outputs& outputs) {
       if (compare->is_question && are_here) feed(node, BlobsHere{compare->shard});
     } else if (const auto* file = std::get_if<FileAnswer>(&output)) {
       world_.transfers.answered(node, *file);
+    } else if (const auto* changed = std::get_if<MapAnswer>(&output)) {
+      world_.outcomes.responded(*changed);
     } else if (const auto* keep = std::get_if<KeepClusterMap>(&output)) {
       world_.stores.keep(node, *keep);
     } else if (std::holds_alternative<FlushStore>(output)) {

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/describe.h"
 #include "sim/trace/io_bytes.h"
+#include "sim/trace/peer_text.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
@@ -40,9 +40,12 @@ std::span<const std::unique_ptr<VirtualNode>> Nodes::of_process(std::uint32_t pr
 }
 
 void Nodes::rises(VirtualNode& node) {
+  if (plan_.is_scenario() && !healed() && now() < node.down_until)
+    return push(node.down_until, EventKind::NodeRises, node.index, node.incarnation);
   if (!world_.hardware.may_start(node)) return;
   ++node.incarnation;
   node.is_stopping = false;
+  node.is_powered_off = false;
   if (node.incarnation > 1) see(OperatorStep{node.index, "started"});
   Dice dice(plan_.seed, Concern::NodeSeed, (std::uint64_t{node.index} << 32) | node.incarnation);
   Seed seed{};
@@ -98,6 +101,7 @@ void Nodes::join_cluster(const VirtualNode& node, NodeConfig& config) const {
 // What the disks keep is drawn: any prefix of the appends that were not acknowledged, any version of the store that the
 // log can bring forward again.
 void Nodes::crashes(VirtualNode& node, Time down, std::optional<std::size_t> survivors_known) {
+  node.down_until = node.up() ? now() + down : std::max(node.down_until, now() + down);
   if (!node.up()) return;
   ++killed_;
   if (tracing()) trace(absl::StrCat("node ", node.index, " is killed"));
@@ -106,6 +110,9 @@ void Nodes::crashes(VirtualNode& node, Time down, std::optional<std::size_t> sur
   const auto survivors_drawn =
       static_cast<std::size_t>(options_.lie == Lie::EarlyAck ? 0 : dice.roll(0, node.log.pending()));
   const std::size_t survivors = survivors_known.value_or(survivors_drawn);
+  if (tracing() && survivors < node.log.pending())
+    trace(absl::StrCat("fault: the crash of node ", node.index, " drops ", node.log.pending() - survivors,
+                       " unsynced appends"));
   const AppendId survived = node.log.crash(survivors);
   const auto fits_log = [&] {
     const auto applied = node.applied();
@@ -122,8 +129,14 @@ void Nodes::crashes(VirtualNode& node, Time down, std::optional<std::size_t> sur
   if (options_.lie == Lie::LoseAckedLog) {
     // Never below what the store holds: that would be seen at once.
     for (const StoreFlushed::Shard& shard : node.applied()) {
+      const RaftIndex synced = node.log.last_index(shard.shard);
       for (std::uint64_t entry = dice.roll(0, 5); entry > 0; --entry) {
         if (node.log.last_index(shard.shard) > shard.applied) (void)node.log.forget_last_entry(shard.shard);
+      }
+      if (tracing() && node.log.last_index(shard.shard) < synced) {
+        trace(absl::StrCat("fault: the crash of node ", node.index, " drops the synced entries ",
+                           node.log.last_index(shard.shard).value() + 1, " to ", synced.value(), " of shard ",
+                           shard.shard.value()));
       }
     }
   }
@@ -237,7 +250,7 @@ void Nodes::step(VirtualNode& node, Input input) {
   append_number(static_cast<std::uint64_t>(its_now.wall.ms), record_);
   record_.push_back(static_cast<char>(node.index));
   append_bytes(input, record_);
-  if (tracing()) trace(absl::StrCat("node ", node.index, " <- ", describe(input)));
+  if (tracing()) trace(absl::StrCat("node ", node.index, " <- ", describe_for_trace(input)));
   if (options_.on_input) options_.on_input(node.index, its_now, input);
   const bool is_tick = std::holds_alternative<Tick>(input);
   Outputs outputs;

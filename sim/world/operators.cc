@@ -35,29 +35,33 @@ Operators::Operators(Course& course, Parts& world)
 void Operators::say(const Item& item) {
   if (!plan_.is_cluster()) return;
   const std::uint32_t process = plan_.process_of(item.subject % plan_.nodes);
-  bool goes_on = false;
+  // Like the command line, the operator of a scenario repeats a request until it has a response.
+  const bool is_one_request =
+      item.kind != ItemKind::Join && item.kind != ItemKind::Remove && item.kind != ItemKind::AddCell;
+  if (plan_.is_scenario() && is_one_request && world_.outcomes.has_response(item)) return;
+  bool goes_on = plan_.is_scenario();
   if (item.kind == ItemKind::Join) {
-    goes_on = join(process);
+    goes_on = join(process, item);
   } else if (item.kind == ItemKind::Remove) {
     goes_on = remove(process, item);
-  } else if (item.kind == ItemKind::Move) {
+  } else if (item.kind == ItemKind::Move || item.kind == ItemKind::MoveFrom) {
     move(item);
   } else if (item.kind == ItemKind::AddCell) {
     goes_on = add_cell(process, item);
   } else if (item.kind == ItemKind::CloseCell) {
     peer::MapWish said;
     item.size == 0 ? said.set_close_cell(item.object) : said.set_open_cell(item.object);
-    wish(said);
+    wish(said, &item);
   } else {
     peer::MapWish said;
     item.size == 0 ? said.set_drain(process + 1) : said.set_undrain(process + 1);
-    wish(said);
+    wish(said, &item);
   }
   if (goes_on) push(now() + wished_again, EventKind::ItemEnds, 0, number_of(item));
 }
 
 // The word of the last second lets it in, if that has come through.
-bool Operators::join(std::uint32_t process) {
+bool Operators::join(std::uint32_t process, const Item& item) {
   const auto nodes = world_.nodes.of_process(process);
   if (!nodes.front()->is_outside) return false;
   if (const state::Process* known = meta::find_process(map_, process + 1)) {
@@ -86,7 +90,7 @@ bool Operators::join(std::uint32_t process) {
     newcomer.set_key(hash_of("key", process));
     for (const auto& node : nodes) newcomer.add_nodes(node->index + 1);
   }
-  wish(said);
+  wish(said, &item);
   return true;
 }
 
@@ -96,12 +100,13 @@ bool Operators::remove(std::uint32_t process, const Item& item) {
     switch_off(process);
     return false;
   }
-  if (healed()) return true;  // what was said last may still come through
+  if (healed() && !plan_.is_scenario()) return true;  // what was said last may still come through
   const bool is_in_a_hurry = item.size == 1;
+  if (plan_.is_scenario() && world_.outcomes.is_refused(item)) return false;
   peer::MapWish said;
   const bool drains = known != nullptr && known->standing() == state::Process::DRAINS;
   drains || is_in_a_hurry ? said.set_remove(process + 1) : said.set_drain(process + 1);
-  wish(said);
+  wish(said, drains && !is_in_a_hurry ? nullptr : &item);
   return true;
 }
 
@@ -112,7 +117,7 @@ bool Operators::add_cell(std::uint32_t process, const Item& item) {
   said.mutable_add_cell()->set_number(item.object);
   said.mutable_add_cell()->set_shards(static_cast<std::uint32_t>(item.size));
   if (!plan_.regions.empty()) said.mutable_add_cell()->set_region_name(region_name(plan_.region_of(process)));
-  wish(said);
+  wish(said, &item);
   return true;
 }
 
@@ -125,10 +130,14 @@ void Operators::move(const Item& item) {
   said.mutable_move()->set_shard(static_cast<std::uint32_t>(shard.value()));
   said.mutable_move()->set_from(plan_.process_of(index_of(replicas[item.size % replicas.size()])) + 1);
   said.mutable_move()->set_to(plan_.process_of(item.subject % plan_.nodes) + 1);
-  wish(said);
+  if (item.kind == ItemKind::MoveFrom) {
+    said.mutable_move()->set_shard(item.object);
+    said.mutable_move()->set_from(plan_.process_of(static_cast<std::uint32_t>(item.size % plan_.nodes)) + 1);
+  }
+  wish(said, &item);
 }
 
-void Operators::wish(const peer::MapWish& wish) {
+void Operators::wish(const peer::MapWish& wish, const Item* decides) {
   std::vector<VirtualNode*> up;
   for (const auto& node : world_.nodes) {
     if (node->up()) up.push_back(node.get());
@@ -136,14 +145,17 @@ void Operators::wish(const peer::MapWish& wish) {
   if (up.empty()) return;
   const CallId call(course_.next_token());
   VirtualNode& told = *up[static_cast<std::size_t>(below(noise(Concern::Operators, 0, call.value()), up.size()))];
-  if (tracing())
-    trace(absl::StrCat("an operator wishes ", static_cast<int>(wish.what_case()), " at node ", told.index));
+  if (decides != nullptr) world_.outcomes.requested(*decides, call);
+  if (tracing()) {
+    const auto* request = peer::MapWish::descriptor()->FindFieldByNumber(wish.what_case());
+    trace(absl::StrCat("an operator requests ", request->name(), " at node ", told.index));
+  }
   world_.nodes.feed(told, ChangeMapCall{call, wish.SerializeAsString()});
 }
 
 void Operators::switch_off(std::uint32_t process) {
   const auto nodes = world_.nodes.of_process(process);
-  if (nodes.front()->up()) world_.processes.crash(*nodes.front(), second, true);
+  if (nodes.front()->up()) world_.processes.crash(*nodes.front(), plan_.is_scenario() ? 3'600 * second : second, true);
   for (const auto& node : nodes) node->refused = true;
 }
 
@@ -159,8 +171,11 @@ void Operators::vanish(const Item& item) {
   const ClusterShape& shape = course_.shape();
   for (std::uint32_t shard = 0; shard < shape.replicas.size(); ++shard) {
     if (shape.replicas[shard].empty()) continue;  // no shard has this number
-    if (!is_enough(shape.replicas[shard]) || !is_enough(shape.logged(shard)) || !is_enough(shape.wanted(shard))) return;
-    if (shape.replicas[shard].size() < meta::replicas_wanted) return;
+    if (!is_enough(shape.replicas[shard]) || !is_enough(shape.logged(shard)) || !is_enough(shape.wanted(shard)) ||
+        shape.replicas[shard].size() < meta::replicas_wanted) {
+      return world_.outcomes.impossible(
+          item, absl::StrCat("shard ", shard, " would lose its majority. To play that, use `destroy` in a scenario"));
+    }
   }
   switch_off(process);
 }

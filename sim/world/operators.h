@@ -19,6 +19,7 @@ class Operators : public Part {
 
   void say(const Item& item);  // now, and whenever it ends
   void vanish(const Item& item);
+  void switch_off(std::uint32_t process);        // permanently
   void map_kept(const state::ClusterMap& kept);  // by some process
 
   [[nodiscard]] const state::ClusterMap& map() const { return map_; }
@@ -31,12 +32,11 @@ class Operators : public Part {
 
  private:
   // False: it is done, or cannot be.
-  [[nodiscard]] bool join(std::uint32_t process);
+  [[nodiscard]] bool join(std::uint32_t process, const Item& item);
   [[nodiscard]] bool remove(std::uint32_t process, const Item& item);
   [[nodiscard]] bool add_cell(std::uint32_t process, const Item& item);
   void move(const Item& item);
-  void wish(const peer::MapWish& wish);
-  void switch_off(std::uint32_t process);
+  void wish(const peer::MapWish& wish, const Item* decides);  // The response is the outcome of `decides`, if any.
   [[nodiscard]] std::string unsettled(ShardId shard) const;
 
   state::ClusterMap map_;  // the newest that any process has kept

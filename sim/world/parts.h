@@ -31,6 +31,7 @@
 #include "sim/world/moves.h"
 #include "sim/world/nodes.h"
 #include "sim/world/operators.h"
+#include "sim/world/outcomes.h"
 #include "sim/world/partings.h"
 #include "sim/world/peers.h"
 #include "sim/world/people.h"
@@ -104,6 +105,7 @@ struct Parts {
 
   // What the plan says, and who looks at what comes of it.
   Items items{course, *this};
+  Outcomes outcomes{course, *this};
   Auditors auditors{course, *this};
   Survey survey{course, *this};
   Traffic traffic{course, *this};

@@ -49,6 +49,14 @@ void Peers::partition(const Item& item, bool on) {
     if ((item.size & 1) != 0) cut_path(other, one, unnoticed, on);
     return;
   }
+  if (item.kind == ItemKind::CutRanges) {
+    const std::uint32_t other = plan_.process_of(item.object % plan_.nodes);
+    for (std::uint32_t a = one; a < processes && a - one < item.size / cut_range_factor; ++a) {
+      for (std::uint32_t b = other; b < processes && b - other < item.size % cut_range_factor; ++b)
+        cut_path(a, b, false, on);
+    }
+    return;
+  }
   for (std::uint32_t a = 0; a < processes; ++a) {
     if (item.kind == ItemKind::Isolate) {
       if (item.size != 2) cut_path(a, one, false, on);

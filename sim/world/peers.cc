@@ -59,8 +59,10 @@ Time Peers::frame_delay(PeerLink& link, std::size_t side) {
   }
   if (chance_ppm(rare, 1'000)) delay += static_cast<Time>(below(mix(rare, bits), 100'000)) * microsecond;
   if (sender.stall_until > now()) delay += sender.stall;
-  for (std::size_t end = 0; end < 2; ++end)
-    delay += world_.nodes.of_process(link.ends[end]).front()->slowness.frame_delay(now(), end == side, mix(bits, rare));
+  const auto slowness_at = [&](std::size_t end) {
+    return world_.nodes.of_process(link.ends[end]).front()->slowness.frame_delay(now(), end == side, mix(bits, rare));
+  };
+  delay += plan_.is_scenario() ? std::max(slowness_at(0), slowness_at(1)) : slowness_at(0) + slowness_at(1);
   // A stream recovers from most losses without a timeout; from the others after 200 ms, doubled for each.
   rare = mix(rare, golden);
   for (Time stall = 200 * millisecond;

@@ -19,8 +19,10 @@ Processes::Processes(Course& course, Parts& world) : Part(course, world) {
   for (const Item& item : plan_.items) {
     if (item.kind != ItemKind::Upgrade) continue;
     const std::uint32_t process = plan_.process_of(item.subject % plan_.nodes);
-    for (const auto& node : world_.nodes.of_process(process))
-      node->level = static_cast<std::uint32_t>(plan_.knobs.old_level);
+    for (const auto& node : world_.nodes) {
+      if (plan_.is_scenario() || plan_.process_of(node->index) == process)
+        node->level = static_cast<std::uint32_t>(plan_.knobs.old_level);
+    }
   }
 }
 
@@ -36,7 +38,10 @@ bool Processes::is_frozen(std::uint32_t process) const {
 // All nodes of its process go with it.
 void Processes::crash(VirtualNode& node, Time down, bool silently) {
   const std::uint32_t process = plan_.process_of(node.index);
-  for (const auto& each : world_.nodes.of_process(process)) world_.nodes.crashes(*each, down);
+  for (const auto& each : world_.nodes.of_process(process)) {
+    each->is_powered_off = silently;
+    world_.nodes.crashes(*each, down);
+  }
   world_.peers.process_dies(process, silently);
 }
 

@@ -22,7 +22,9 @@ void Repairs::configure(const VirtualNode& node, NodeConfig& config) const {
 }
 
 void Repairs::corrupt(const VirtualNode& node, const Item& item) {
-  if (&item == fault_) corrupt_ = node.index;
+  if (&item != fault_)
+    return world_.outcomes.impossible(item, "a later item corrupts a disk too, and only the last counts");
+  corrupt_ = node.index;
 }
 
 // A rotten state can be copied to other nodes before it is found.

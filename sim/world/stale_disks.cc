@@ -61,7 +61,8 @@ bool StaleDisks::linked(VirtualNode& node, const VirtualNode& peer) {
 }
 
 void StaleDisks::copy(const VirtualNode& node, const Item& item) {
-  if (&item != item_) return;
+  if (&item != item_)
+    return world_.outcomes.impossible(item, "a plan can have only one, in a cluster of several nodes");
   copied_log_ = node.log;
   (void)copied_log_.crash(0);
   for (const auto& [key, value] : node.store.all()) copied_rows_.push_back({key, value});
@@ -73,6 +74,7 @@ void StaleDisks::copy(const VirtualNode& node, const Item& item) {
 // Detection is promised only by a peer that knows of a later write, so all peers must.
 void StaleDisks::restore(VirtualNode& node) {
   for (std::uint32_t peer = 0; peer < plan_.nodes; ++peer) {
+    if (world_.nodes[peer]->is_outside) continue;
     const peer::StoreGenerations known =
         disks_[peer].detector.remembered([&](NodeId id) { return id.value() == node.index + 1; });
     if (peer != node.index && (known.stores().empty() || known.stores(0).generation() <= copied_generation_)) return;
@@ -86,6 +88,7 @@ void StaleDisks::restore(VirtualNode& node) {
   world_.cluster_tap.node_crashed(node);
   disks_[node.index].generation = copied_generation_;
   phase_ = Phase::Restored;
+  world_.outcomes.done(*item_);
 }
 
 void StaleDisks::advance(VirtualNode& node) {

@@ -50,11 +50,19 @@ bool Stores::lacks_a_vote(std::uint32_t node) const {
   });
 }
 
+bool Stores::has_lost_replicas(std::uint32_t node) const {
+  return std::ranges::any_of(out_, [&](const auto& replica) {
+    return replica.first == node &&
+           std::ranges::count(course_.shape().wanted(static_cast<std::uint32_t>(replica.second.value())), node) > 0;
+  });
+}
+
 bool Stores::can_spare(std::uint32_t node) const {
   for (std::uint32_t shard = 0; shard < course_.shape().replicas.size(); ++shard) {
     const std::vector<std::uint32_t>& voters = course_.shape().replicas[shard];
-    const auto others = std::ranges::count_if(
-        voters, [&](std::uint32_t voter) { return voter != node && !out_.contains({voter, ShardId(shard)}); });
+    const auto others = std::ranges::count_if(voters, [&](std::uint32_t voter) {
+      return voter != node && !out_.contains({voter, ShardId(shard)});
+    });
     if (std::ranges::count(voters, node) > 0 && 2 * others <= std::ssize(voters)) return false;
   }
   return true;

@@ -45,6 +45,8 @@ class Stores : public Part {
   // Whoever is to be taken in with a new store, and is not yet; empty: nobody.
   [[nodiscard]] std::size_t replicas_out() const { return out_.size(); }
   [[nodiscard]] std::string who_is_out() const;
+  [[nodiscard]] bool has_lost_replica(std::uint32_t node, ShardId shard) const { return out_.contains({node, shard}); }
+  [[nodiscard]] bool has_lost_replicas(std::uint32_t node) const;  // that it should still hold
   void taken_in(std::uint32_t node, ShardId shard) { out_.erase({node, shard}); }
 
   [[nodiscard]] bool is_member(std::uint32_t process, std::uint32_t other) const;  // as the first one sees it

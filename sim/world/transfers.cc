@@ -36,8 +36,9 @@ void Transfers::send(Device& device, const Item& item) {
   const std::uint64_t bits = noise(Concern::Files, item.object, item.subject);
   const auto& contacts = plan_.contacts[device.person];
   const UserId other = world_.people[contacts[below(bits, contacts.size())]];
-  ConversationId conversation =
-      chance_ppm(another(bits, 1), 500'000) ? world_.groups.drawn(device, another(bits, 2)) : ConversationId();
+  ConversationId conversation = !plan_.is_scenario() && chance_ppm(another(bits, 1), 500'000)
+                                    ? world_.groups.drawn(device, another(bits, 2))
+                                    : ConversationId();
   if (conversation == ConversationId() && other) conversation = ConversationId::direct(device.credentials.user, other);
   if (conversation == ConversationId()) return;
   client::Payload payload;
@@ -47,7 +48,7 @@ void Transfers::send(Device& device, const Item& item) {
     payload.mutable_files()->add_attachments()->set_size_bytes(blob_bytes);
   }
   const std::size_t seen = below(another(bits, 6), 2 * sent_.size() + 1);
-  if (seen < sent_.size() && model().has_part(sent_[seen].first, device.credentials.user)) {
+  if (!plan_.is_scenario() && seen < sent_.size() && model().has_part(sent_[seen].first, device.credentials.user)) {
     files.back() = absl::StrCat("copy of file ", seen);
     forwarded_[files.back()] = seen;
   }
@@ -71,7 +72,8 @@ void Transfers::begin_upload(const Device& device, const client::FileWanted& fil
   const std::uint64_t token = course_.next_token();
   uploads_[token] = {device.index, device.incarnation, file, false};
   const std::uint64_t bits = noise(Concern::Files, device.index, token);
-  const Time takes = static_cast<Time>(log_uniform(bits, 1'000, !healed() ? 5'000'000 : 50'000)) * microsecond;
+  const Time takes =
+      static_cast<Time>(log_uniform(bits, 1'000, has_random_faults() ? 5'000'000 : 50'000)) * microsecond;
   push(now() + takes, EventKind::UploadEnds, device.index, token);
 }
 
@@ -83,7 +85,8 @@ void Transfers::upload_ends(std::uint64_t token) {
   const std::uint64_t bits = noise(Concern::Files, token, device.index);
   VirtualNode& node = *world_.nodes[device.node];
   // Not on a copy or a backup, which cannot know whether the message has gone out in another life.
-  const bool may_give_up = device.up() && device.incarnation == upload.incarnation && !device.doubtful && !healed();
+  const bool may_give_up =
+      device.up() && device.incarnation == upload.incarnation && !device.doubtful && has_random_faults();
   if (may_give_up && chance_ppm(another(bits, 1), 30'000)) {
     const client::FileWanted file = upload.file;
     uploads_.erase(it);
@@ -91,12 +94,12 @@ void Transfers::upload_ends(std::uint64_t token) {
     (void)device.client->give_up(device.now(now()), file.conversation, file.outbox_seq, outputs);
     return world_.devices.carry_out(device, outputs);
   }
-  const bool breaks = !healed() && chance_ppm(bits, 200'000);
+  const bool breaks = has_random_faults() && chance_ppm(bits, 200'000);
   if (upload.is_whole || breaks || !device.network || !node.up() || node.is_stopping) {
     return upload_answered(token, absl::UnavailableError("the line broke"));
   }
   const std::string hash = hash_of(upload.file);
-  upload.is_direct = chance_ppm(another(bits, 2), 300'000);
+  upload.is_direct = !plan_.is_scenario() && chance_ppm(another(bits, 2), 300'000);
   if (!upload.is_direct && !world_.blobs.has_room(node)) {
     return upload_answered(token, absl::ResourceExhaustedError("the server's disk is filling up"));
   }

@@ -29,6 +29,7 @@ class Transfers : public Part {
   void node_crashed(const VirtualNode& node);
 
  private:
+  [[nodiscard]] bool has_random_faults() const { return !healed() && !plan_.is_scenario(); }
   bool fetch_after_leaving(std::uint64_t bits);  // false: there is nobody who could
   void download(const Device& reader, const DownloadCall& file, bool is_forged);
   void upload_answered(std::uint64_t token, const absl::Status& status);
