@@ -15,6 +15,7 @@
 #include "cli/admin/admin_line.h"
 #include "cli/admin/cluster_cells.h"
 #include "cli/admin/cluster_join.h"
+#include "cli/admin/cluster_scenario.h"
 #include "cli/admin/cluster_status.h"
 #include "cli/admin/cluster_verify.h"
 #include "cli/admin/cluster_wait.h"
@@ -312,6 +313,8 @@ absl::StatusOr<std::string> line_for(const Options& options) {
 
 absl::StatusOr<json::object> act_on_cluster(const Options& options) {
   if (options.is_undone && options.who != "drain") return usage_error("--undo applies only to `chasqui cluster drain`");
+  if (options.prints_scenario && (options.who != "status" || options.json))
+    return usage_error("--scenario applies only to `chasqui cluster status`, without --json");
   if (options.is_trial && (options.who == "invite" || options.who == "join" || options.who == "verify" ||
                            options.who == "confirm-clock" || options.who == "accept-data-loss")) {
     return usage_error("--dry-run applies only to drain, remove, move, replace, upgrade and rescue");
@@ -368,7 +371,9 @@ int run_cluster(const Options& as_typed) {
   if (options.who == "status") add_conclusions(*answer, options.data_directory);
   // The server calls the join token `word`. Adding `token` here makes it available with older servers too.
   if (options.who == "invite") answer->insert_or_assign("token", string_at(*answer, "word"));
-  if (options.json) {
+  if (options.prints_scenario) {
+    std::fputs(scenario_of(*answer).c_str(), stdout);
+  } else if (options.json) {
     std::printf("%s\n", json::serialize(*answer).c_str());
   } else if (options.who == "status") {
     print_status(*answer);

@@ -63,6 +63,10 @@ void add_wait_option(CLI::App& app, Options& options) {
                "Wait as described below. Exit with code 3 after 10 minutes, or after --timeout SECONDS");
 }
 
+void add_scenario_option(CLI::App& app, Options& options) {
+  app.add_flag("--scenario", options.prints_scenario, "Print the topology as a TOML file for chasqui-sim");
+}
+
 void add_region_option(CLI::App& app, Options& options) {
   app.add_option("--region", options.region, "Region, such as a cloud region or a continent")->type_name("NAME");
 }
@@ -107,7 +111,7 @@ std::vector<ClusterAction> membership_actions() {
            "except drained ones are reachable, every shard has a leader, and no replica is moving.",
        .example = "--json",
        .operands = {},
-       .options = {add_data_dir_option, add_wait_option}},
+       .options = {add_data_dir_option, add_wait_option, add_scenario_option}},
       {.name = "invite",
        .summary = "Create a join token for adding a node",
        .details = "Run this on an existing node. The token works once and expires after 10 minutes.\n"

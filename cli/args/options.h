@@ -208,6 +208,7 @@ struct Options {
   std::uint32_t threads = 0;       // cluster join; 0: as many as the inviting node
   bool is_undone = false;          // cluster drain
   bool is_trial = false;
+  bool prints_scenario = false;    // cluster status
   bool waits = false;              // cluster status and drain
   std::string out;                 // a folder, or the file of doctor --bundle
   std::vector<std::string> files;  // send: that go with it

@@ -8,4 +8,7 @@ if(wanted)
   # Other tests would starve the nodes that the drill expects to be healthy.
   set_tests_properties(cluster.drill PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 RUN_SERIAL ON)
   chasqui_needs(faulty_disk shifted_clock FOR cluster.drill)
+  foreach(name status_writes_a_scenario simulated_crash simulated_cut_link simulated_slow_disk simulated_isolation simulated_pause)
+    chasqui_needs(faulty_disk chasqui-sim FOR cluster.${name})
+  endforeach()
 endif()
