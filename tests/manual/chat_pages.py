@@ -3,7 +3,7 @@
 
 import pathlib
 
-from pyharness import processes
+from pyharness import REPOSITORY, processes
 from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for
 from reader import Reader, reading
@@ -23,6 +23,9 @@ def readme(reader: Reader) -> None:
     reader.start_all()
     reader.through("send beto", shows="✓ 1")
     chat(reader, "chat ana", "hola, beto")
+    [shown] = reader.page.texts_under("Ask what a fault would do", "toml")
+    assert shown in (REPOSITORY / "sim/examples/zone_fails_during_drain.toml").read_text()
+    reader.through("--html", {"sim/examples": f"{REPOSITORY}/sim/examples"}, shows="verdict +ok")
     replay_failing_seed(reader)
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows the page about the simulator."""
+"""Follows the pages about the simulator."""
 
 import pathlib
 import re
@@ -16,6 +16,20 @@ def replay_failing_seed(reader: Reader) -> None:
     reader.through(example, {example: f"--seed {seed}"}, code=1, shows="verdict +violated")
 
 
+def follow_scenarios_page(reader: Reader, values: dict[str, str]) -> None:
+    reader.open("docs/operating/scenarios.md")
+    reader.founders = 3
+    reader.start_all()
+    [question] = reader.page.texts_under("Ask a question", "toml")
+    pathlib.Path("question.toml").write_text(question)
+    reader.through("run question.toml", shows="verdict +ok")
+    reader.through("steps", shows="power-off SERVERS")
+    reader.through("run cluster.toml", values, shows="node-1 dies")
+    reader.through("--html")
+    assert "lima-1" in pathlib.Path("run.html").read_text()
+    reader.through("why", shows="to notice that lima-. was down")
+
+
 def follow_simulator_page(reader: Reader, values: dict[str, str]) -> None:
     reader.open("docs/internals/simulator.md")
     reader.values = values
@@ -25,10 +39,6 @@ def follow_simulator_page(reader: Reader, values: dict[str, str]) -> None:
     reader.through("shrink", shows="replay: chasqui-sim replay small.txt")
     reader.through("why", shows="cursor_moved")
 
-    [cluster] = reader.page.texts_under("Your own cluster", "toml")
-    pathlib.Path("cluster.toml").write_text(cluster)
-    reader.through("--config", shows="zone lima dies|verdict +ok")
-
     pathlib.Path("tests/golden").mkdir(parents=True)
     reader.through("--rewrite", {"sim/check_hash": f"'{REPOSITORY}/sim/check_hash'", "build/release/bin": "bin"})
     assert pathlib.Path("tests/golden/sim_hash.txt").read_text().strip()
@@ -36,8 +46,18 @@ def follow_simulator_page(reader: Reader, values: dict[str, str]) -> None:
 
 @scenario
 def simulator(reader: Reader) -> None:
-    """Limits the two longest commands to one run each."""
-    follow_simulator_page(reader, {"--config cluster.toml": "--config cluster.toml --fault 41", "--seeds 1..9": "--seeds 1..1"})
+    """Limits the longest command to one run."""
+    follow_simulator_page(reader, {"--seeds 1..9": "--seeds 1..1"})
+
+
+@scenario
+def scenarios(reader: Reader) -> None:
+    follow_scenarios_page(reader, {"cluster.toml": "cluster.toml --fault 2"})
+
+
+@slow_scenario
+def scenarios_in_full(reader: Reader) -> None:
+    follow_scenarios_page(reader, {})
 
 
 @slow_scenario
