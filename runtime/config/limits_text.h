@@ -13,7 +13,7 @@ namespace chasqui {
 
 struct LimitRow {
   std::string_view name;
-  std::uint64_t Limits::*member;
+  std::uint64_t Limits::* member;
   std::uint64_t normal;
   std::uint64_t bench;
   std::string_view unit;

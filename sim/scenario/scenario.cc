@@ -24,7 +24,7 @@ bool Step::is_lasting() const {
   return verb->length == Verb::Length::Lasting && !length;
 }
 
-std::vector<std::string> Scenario::groups(std::string Server::*field) const {
+std::vector<std::string> Scenario::groups(std::string Server::* field) const {
   std::vector<std::string> all;
   for (const Server& server : servers) {
     if (std::ranges::find(all, server.*field) == all.end()) all.push_back(server.*field);
@@ -32,7 +32,7 @@ std::vector<std::string> Scenario::groups(std::string Server::*field) const {
   return all;
 }
 
-std::vector<std::uint32_t> Scenario::servers_in(std::string Server::*field, const std::string& name) const {
+std::vector<std::uint32_t> Scenario::servers_in(std::string Server::* field, const std::string& name) const {
   std::vector<std::uint32_t> found;
   for (std::uint32_t i = 0; i < servers.size(); ++i) {
     if (servers[i].*field == name) found.push_back(i);

@@ -62,8 +62,8 @@ struct Scenario {
   std::optional<std::uint32_t> seeds;
 
   // The distinct values of `Server::zone` or `Server::region`, in the order of the servers.
-  [[nodiscard]] std::vector<std::string> groups(std::string Server::*field) const;
-  [[nodiscard]] std::vector<std::uint32_t> servers_in(std::string Server::*field, const std::string& name) const;
+  [[nodiscard]] std::vector<std::string> groups(std::string Server::* field) const;
+  [[nodiscard]] std::vector<std::uint32_t> servers_in(std::string Server::* field, const std::string& name) const;
 
   // Each step on people takes the next ones in turn. `step` is one of `steps`.
   [[nodiscard]] std::uint32_t first_person_of(const Step& step) const;

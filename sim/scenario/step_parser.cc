@@ -134,7 +134,7 @@ class StepParser {
   }
 
   // A name may have spaces. If the next words form one, this joins them, and prefers the longest name.
-  void join_name(std::string Server::*field) {
+  void join_name(std::string Server::* field) {
     for (std::size_t end = std::min(words_.size(), next_ + name_words_max); end > next_ + 1; --end) {
       const auto [first, last] = std::pair(words_.begin() + static_cast<std::ptrdiff_t>(next_),
                                            words_.begin() + static_cast<std::ptrdiff_t>(end));
@@ -146,7 +146,7 @@ class StepParser {
     }
   }
 
-  std::vector<std::uint32_t> named(std::string Server::*field, const char* kind) {
+  std::vector<std::uint32_t> named(std::string Server::* field, const char* kind) {
     join_name(field);
     const std::string name = take(absl::StrCat("the name of a ", kind).c_str());
     std::vector<std::uint32_t> found = scenario_.servers_in(field, name);

@@ -180,11 +180,13 @@ bool is_quiet(const State& state, const Account& user) {
   constexpr std::int64_t day = 1'440;
   const std::int64_t since_a_monday = (state.now_ms / 1'000 + utc_offset_s) / 60 + 3 * day;  // in minutes
   return state.now_ms < user.quiet.until_ms() ||
-         std::ranges::any_of(user.quiet.periods(), [&](const client::QuietPeriod& period) {
-           const std::int64_t since_start = since_a_monday - period.start_minute();
-           const std::int64_t length = (day - 1 + period.end_minute() - period.start_minute()) % day + 1;
-           return since_start % day < length && (period.days() >> (since_start / day % 7) & 1U) != 0;
-         });
+         std::ranges::any_of(
+             user.quiet.periods(),
+             [&](const client::QuietPeriod& period) {
+               const std::int64_t since_start = since_a_monday - period.start_minute();
+               const std::int64_t length = (day - 1 + period.end_minute() - period.start_minute()) % day + 1;
+               return since_start % day < length && (period.days() >> (since_start / day % 7) & 1U) != 0;
+             });
 }
 
 api::PushMessage& expect_push(State& state, Login& login) {

@@ -60,9 +60,8 @@ bool Stores::has_lost_replicas(std::uint32_t node) const {
 bool Stores::can_spare(std::uint32_t node) const {
   for (std::uint32_t shard = 0; shard < course_.shape().replicas.size(); ++shard) {
     const std::vector<std::uint32_t>& voters = course_.shape().replicas[shard];
-    const auto others = std::ranges::count_if(voters, [&](std::uint32_t voter) {
-      return voter != node && !out_.contains({voter, ShardId(shard)});
-    });
+    const auto others = std::ranges::count_if(
+        voters, [&](std::uint32_t voter) { return voter != node && !out_.contains({voter, ShardId(shard)}); });
     if (std::ranges::count(voters, node) > 0 && 2 * others <= std::ssize(voters)) return false;
   }
   return true;
