@@ -147,7 +147,8 @@ class Scenarios(unittest.TestCase):
         self.assertIn("would replace", run("run", "s.toml", "--html", "./s.toml", code=2))
 
     def test_a_missed_expectation_is_explained_and_shrunk(self) -> None:
-        write(THREE, "8s restart c", "20s crash a for 30s", "22s slow-clients 2 people by 50ms", "25s crash b for 20s", more='expect.longest_wait = "15s"')
+        write(THREE, "8s restart c", "20s crash a for 30s", "22s slow-clients 2 people by 50ms", "25s crash b for 20s",
+              more='expect.longest_wait = "15s"')
         self.assertRegex(run("run", "s.toml", code=1), r"longest_wait is \S+ s, but at most 15 s")
         self.assertRegex(run("why", "s.toml"), r"for a majority of shard \d, while a was down and b was down")
         run("shrink", "s.toml", "-o", "small.toml")
@@ -194,7 +195,8 @@ class Scenarios(unittest.TestCase):
                               "20000000000 cut subject=1 object=1 length=5000000000": "skipped",
                               "20000000000 remove subject=1 object=0 length=0": "refused"}.items():
             self.assertRegex(replay(f"{item} size=0"), f"warning: .*{warning}")
-        self.assertIn("would lose its majority", replay(*(f"20000000000 vanish subject={node} object=0 length=0 size=0" for node in (0, 1))))
+        losses = [f"20000000000 vanish subject={node} object=0 length=0 size=0" for node in (0, 1)]
+        self.assertIn("would lose its majority", replay(*losses))
         self.assertIn("the nearest is `crash`", replay("20000000000 crahs subject=0 object=0 length=1 size=0", code=2))
         head.append("limit election_timeout_ms 0")
         self.assertIn("election_timeout_ms", replay(code=2))

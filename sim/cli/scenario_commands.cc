@@ -34,7 +34,7 @@ std::optional<scenario::Trial> record(const Options& options, const scenario::Sc
   WorldOptions world = options.world_options();
   if (!recorded.begin(command_for("run", options, path, seed), world)) return std::nullopt;
   Report report;
-  const scenario::Trial trial = play(played, seed, world, &report);
+  scenario::Trial trial = play(played, seed, world, &report);
   if (options.print_hash) std::puts(report.hash.hex().c_str());
   if (!recorded.end(report, caption_of(played, trial), trial.violation.starts_with('I'))) return std::nullopt;
   return trial;

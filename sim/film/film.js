@@ -108,7 +108,7 @@ slider.max = String(end / 1e6);
 slider.style.margin = `0 ${chartMargins.right - 8}px 0 ${chartMargins.left - 8}px`;
 slider.addEventListener("input", () => seek(Number(slider.value) * 1e6));
 measure.addEventListener("change", drawWaits);
-window.addEventListener("resize", drawWaits);
+globalThis.addEventListener("resize", drawWaits);
 
 drawHeader();
 drawExplanation();

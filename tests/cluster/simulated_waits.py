@@ -111,7 +111,8 @@ def compare(site: Site, step: str, begin: Callable[[], object], end: Callable[[]
         wait_for("node 1 leads its shards", lambda: site.admin(1, "cluster")["processes"][0]["leads"] == 2, 300)
         waits.append(real_wait(site, begin, end))
     real, median = statistics.median(waits), simulated["median"] / 1000
-    print(f"{step}: real {', '.join(f'{wait:.2f}' for wait in waits)} s; simulated {median:.2f} s, at worst {simulated['worst'] / 1000:.2f} s")
+    measured = ", ".join(f"{wait:.2f}" for wait in waits)
+    print(f"{step}: real {measured} s; simulated {median:.2f} s, at worst {simulated['worst'] / 1000:.2f} s")
     assert abs(real - median) <= 1 or 0.5 <= real / median <= 2, "they differ by more than a factor of two and one second"
 
 
