@@ -410,7 +410,8 @@ struct ReplicaInstalls {  // it takes its state from another replica from now on
   std::uint32_t node = 0;
   ShardId shard;
   bool on = false;
-  std::uint64_t parts = 0;  // of the state, once it is there
+  std::uint64_t parts = 0;   // of the state, once it is there
+  std::uint64_t source = 0;  // the ID of the node that has offered it, when it begins
 };
 // From now on, something other than an absence's length may end the retention of a log (I74).
 struct RetentionLimited {

@@ -23,7 +23,9 @@ bool Gapless::needs_no_answer(const ConversationId& id, Seq seq) const {
   if (model_ == nullptr || seq > model_->head(id)) return false;
   const Model::Event& event = *model_->event(id, seq);
   const bool is_join = event.is_change && !model_->group(id)->was_member(event.sender, Seq(seq.value() - 1));
-  return !event.device || hostile_.contains(event.sender) || (is_join && denied_.contains({event.sender, id}));
+  // A device gives up an unanswered message whose row has expired, which I6 checks.
+  const bool may_be_refused = is_join || model_->is_deleted(id, seq);
+  return !event.device || hostile_.contains(event.sender) || (may_be_refused && denied_.contains({event.sender, id}));
 }
 
 void Gapless::see(Time at, const Fact& fact) {

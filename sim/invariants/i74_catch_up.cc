@@ -1,6 +1,7 @@
 #include "sim/invariants/i74_catch_up.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 
@@ -46,6 +47,8 @@ void CatchUp::check_install(Time at, const ReplicaInstalls& fact) {
   }
   // Otherwise, a former leader may have offered it. A node that was paused takes such an offer only when it resumes.
   if (at >= std::max(led_since_[fact.shard], hindered_until_[fact.node]) + second) copying_.insert(replica);
+  // A new leader may offer a copy before its leadership becomes a fact.
+  if (std::exchange(sources_[replica], fact.source) != fact.source) copied_.erase(replica);
   if (!has_budget_) return;
   const bool may_need_copy = may_need_copies_ || at >= retention_ || with_new_replicas_.contains(fact.shard);
   check(may_need_copy, at, [&] {

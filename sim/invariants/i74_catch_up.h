@@ -32,7 +32,8 @@ class CatchUp : public Invariant {
   std::set<Replica> copying_;            // without any disturbance so far
   std::map<ShardId, Time> led_since_;    // the last change of leaders
   std::map<std::uint32_t, Time> hindered_until_;
-  std::map<Replica, Time> copied_;  // without any disturbance since, with the time at which the copy ended
+  std::map<Replica, std::uint64_t> sources_;  // of the last copy
+  std::map<Replica, Time> copied_;            // without any disturbance since, with the time at which the copy ended
 };
 
 }  // namespace chasqui::sim

@@ -173,7 +173,8 @@ void ClusterTap::note_out(VirtualNode& node, const Note& note) {
   if (!plan_.is_cluster()) return;
   const bool ends = note.kind == NoteKind::SnapshotTaken || note.kind == NoteKind::SnapshotGivenUp;
   if (ends || note.kind == NoteKind::SnapshotWanted) {
-    return see(ReplicaInstalls{node.index, note.shard, !ends, note.kind == NoteKind::SnapshotTaken ? note.b : 0});
+    return see(ReplicaInstalls{node.index, note.shard, !ends, note.kind == NoteKind::SnapshotTaken ? note.b : 0,
+                               ends ? 0 : note.a});
   }
   if (note.kind == NoteKind::LogOverBudget && plan_.knobs.disk_kb != 0) return see(RetentionLimited{true});
   if (note.kind == NoteKind::NodeDegraded) return see(DegradationNamed{node.index, static_cast<NodeResource>(note.a)});

@@ -112,7 +112,9 @@ void http::list_backlog(Step& step, const api::BacklogRequest& request, api::Bac
   const auto& actual = step.actual(expected).items();
   for (const auto& [id, chat] : bot.chats) {
     const auto found = std::ranges::find(actual, id.str(), &api::Backlog::conversation);
-    require(found != actual.end() || chat.backlog.empty(), "a conversation with waiting events is missing");
+    const auto has_expired = [&, &chat_id = id](Seq seq) { return step.state.model.is_deleted(chat_id, seq); };
+    require(found != actual.end() || std::ranges::all_of(chat.backlog, has_expired),
+            "a conversation with waiting events is missing");
     if (found == actual.end()) continue;
     api::Backlog& item = *expected.add_items() = *found;
     item.clear_peer();
