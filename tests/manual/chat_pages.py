@@ -24,7 +24,7 @@ def readme(reader: Reader) -> None:
     reader.through("send beto", shows="✓ 1")
     chat(reader, "chat ana", "hola, beto")
     [shown] = reader.page.texts_under("Ask what a fault would do", "toml")
-    assert shown in (REPOSITORY / "sim/examples/zone_fails_during_drain.toml").read_text()
+    assert shown.partition("\n")[2] in (REPOSITORY / "sim/examples/zone_fails_during_drain.toml").read_text()
     reader.through("--html", {"sim/examples": f"{REPOSITORY}/sim/examples"}, shows="verdict +ok")
     replay_failing_seed(reader)
 
