@@ -12,17 +12,22 @@ import { browser, scene } from './scene_fixture.js';
 
 let line: 'until backfill' | 'down' | 'up' = 'until backfill';
 
-// Cuts the connection when the page first asks for older messages.
+let cut: (() => Promise<void>) | undefined;
+
+// Drops the page's requests for older messages. After the first one, `cut` breaks the connection.
 async function prepare(context: BrowserContext): Promise<void> {
   await context.routeWebSocket(/./, (socket) => {
     if (line === 'down') return void socket.close();
     const server = socket.connectToServer();
     socket.onMessage((bytes) => {
-      const { frames } = fromBinary(ClientMessageSchema, Buffer.from(bytes));
-      const isBackfill = frames.some(({ body }) => body.case === 'history' && body.value.newest && body.value.afterSeq);
-      if (line !== 'until backfill' || !isBackfill) return server.send(bytes);
-      line = 'down';
-      void socket.close();
+      const message = fromBinary(ClientMessageSchema, Buffer.from(bytes));
+      const others = message.frames.filter(
+        ({ body }) => !(body.case === 'history' && body.value.newest && body.value.afterSeq),
+      );
+      if (line !== 'until backfill' || others.length === message.frames.length) return server.send(bytes);
+      cut = () => socket.close();
+      message.frames = others;
+      if (others.length > 0) server.send(Buffer.from(toBinary(ClientMessageSchema, message)));
     });
   });
 }
@@ -33,8 +38,12 @@ test('offline_it_says_what_it_lacks_and_leaves_that_unread', async () => {
   const { link } = await scene.anaElsewhere.linkDevice();
   const visitor = await Visitor.arrive(browser, link, { ...laptop, prepare });
   const { page } = visitor;
-  await until('the connection is cut', () => line === 'down');
-  await page.locator('nav .row', { hasText: 'line 299' }).click();
+  await until('the page asks for older messages', () => cut !== undefined);
+  const row = page.locator('nav .row', { hasText: 'line 299' });
+  await row.waitFor();
+  line = 'down';
+  await cut?.();
+  await row.click();
   await visitor.sees('line 299');
   await page.locator('.messages').evaluate(async (box) => {
     while (!box.querySelector('.history-notice')) {
