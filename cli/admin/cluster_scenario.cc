@@ -20,6 +20,7 @@ std::string toml_quoted(const std::string& value) {
 std::string scenario_of(const boost::json::object& status) {
   std::vector<boost::json::object> nodes = objects_at(status, "processes");
   std::erase_if(nodes, [](const boost::json::object& node) { return string_at(node, "standing") == "removed"; });
+  std::ranges::sort(nodes, {}, [](const boost::json::object& node) { return number_at(node, "process"); });
   const bool has_regions = std::ranges::any_of(nodes, [](const auto& node) { return node.contains("region"); });
   std::string out = "# Play it with: chasqui-sim run FILE\nservers = [\n";
   for (const boost::json::object& node : nodes) {
