@@ -8,7 +8,9 @@
 namespace chasqui::sim {
 namespace {
 
-constexpr Time isolated_sessions_max = 23 * second;  // 20 s by decision 0009, and the node looks once a second
+// Decision 0009 gives 20 s. Before that, a link that connects but carries nothing has to time out twice, in 2 s each,
+// and the node looks at its links once a second.
+constexpr Time isolated_sessions_max = 26 * second;
 
 // A limit, a conflict with another request and a missing feature level are reasons of the request's own.
 bool is_outage(client::Code code, std::string_view message) {
@@ -104,7 +106,7 @@ void Progress::end(Time at, const RequestKey& key, client::Code code, std::strin
   if (!found) return;
   const Request& request = found.mapped();
   const std::uint32_t node = std::get<0>(key);
-  const Time bound = rule_.bound(request.steps);
+  const Time bound = rule_.bound(request.steps) + rule_.handover_delay(request.began, request.shards);
   if (!rule_.has_capacity(request.steps) || !rule_.applies(request.began, node, request.shards)) return;
   counts_.judged_in_fault += rule_.has_fault() ? 1U : 0U;
   const bool is_late = request.is_timed && at - request.began > bound;

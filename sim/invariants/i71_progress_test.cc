@@ -81,6 +81,17 @@ TEST_F(LastingFault, the_bound_grows_with_the_injected_delay_up_to_the_deadline)
   EXPECT_FALSE(rejects(0, client::UNAVAILABLE));
 }
 
+TEST_F(LastingFault, a_handover_adds_one_election_to_the_requests_that_meet_it) {
+  conditions_.sync = 400 * millisecond;
+  survey();
+  at_ += 60 * second;
+  checker_.see(at_, HandoverBegan{0, 1, ShardId(0)});
+  EXPECT_FALSE(rejects(0, client::OK, 4 * second));
+  EXPECT_TRUE(rejects(0, client::OK, 4 * second)) << "the election is over";
+  checker_.see(at_, HandoverBegan{1, 0, ShardId(0)});
+  EXPECT_TRUE(rejects(0, client::OK, 5 * second));
+}
+
 TEST_F(LastingFault, only_an_isolated_node_refuses_sessions) {
   cut(3, {0, 1, 2, 4});
   at_ += 30 * second;

@@ -5,8 +5,9 @@
 namespace chasqui::sim {
 namespace {
 
-constexpr Time rounds_to_recover = 8;  // Two votes and a first entry, twice, and the work that has waited for them.
-constexpr Time tunnel_hops = 4;        // from a leader to its majority, the hub, another majority and its leader
+constexpr Time rounds_to_elect = 3;                          // two votes and a first entry
+constexpr Time rounds_to_recover = 2 * rounds_to_elect + 2;  // two elections, and the work that has waited for them
+constexpr Time tunnel_hops = 4;  // from a leader to its majority, the hub, another majority and its leader
 constexpr Time slow_sync = 150 * millisecond;
 
 }  // namespace
@@ -53,6 +54,8 @@ void ProgressRule::see_replicas(Time at, const Fact& fact) {
     set(change(at, lost->shard).lost, lost->node, lost->on);
   } else if (const auto* stopped = fact.get_if<ReplicaStopped>()) {
     change(at, stopped->shard).stopped.insert(stopped->node);
+  } else if (const auto* handover = fact.get_if<HandoverBegan>()) {
+    shards_[handover->shard].handed_over_at = at;
   } else if (const auto* placed = fact.get_if<ShardPlaced>()) {
     shape_.see(fact);
     change(at, placed->shard);
@@ -108,8 +111,16 @@ Time ProgressRule::bound(int requests) const {
   return slack + requests * (to_leader_and_back + round());
 }
 
-// ----------------------------------------------------------------------------------------------- where the rule
-// applies
+Time ProgressRule::handover_delay(Time began, const Shards& shards) const {
+  const Time election = rounds_to_elect * round();
+  const auto overlaps = [&](ShardId id) {
+    const auto shard = shards_.find(id);
+    return shard != shards_.end() && shard->second.handed_over_at + election > began;
+  };
+  return std::ranges::any_of(shards.empty() ? all_shards() : shards, overlaps) ? election : 0;
+}
+
+// ------------------------------------------------------------------------------------------- where the rule applies
 
 bool ProgressRule::is_steady_since(Time began) const {
   return !conditions_.works.empty() && conditions_.exception.empty() && began >= changed_at_ + settling_time();

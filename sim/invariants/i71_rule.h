@@ -4,7 +4,7 @@
 // operation then has to succeed if one working node, the hub, has two-way links to the user's node and to a mutually
 // connected majority of each shard that the operation needs. The hub may be the user's node or one of those replicas.
 //
-// Nothing here depends on which node leads, or on any other decision of the core.
+// Whether it applies does not depend on which node leads, or on any other decision of the core.
 #pragma once
 
 #include <cstdint>
@@ -40,6 +40,8 @@ class ProgressRule {
   [[nodiscard]] bool applies(Time began, std::optional<std::uint32_t> node, const Shards& shards);
   // The time for so many consecutive requests to a leader, each of which may need a commit.
   [[nodiscard]] Time bound(int requests) const;
+  // What a planned change of leader adds to an operation that began at `began`. I75 bounds the number of such changes.
+  [[nodiscard]] Time handover_delay(Time began, const Shards& shards) const;
   // False if the delays alone can exceed the deadline of such an operation.
   [[nodiscard]] bool has_capacity(int requests) const;
   [[nodiscard]] bool is_feed_saturated(Time since, ShardId shard) const;
@@ -63,6 +65,7 @@ class ProgressRule {
   };
   struct Shard {
     Time changed_at = 0;  // its replicas
+    Time handed_over_at = -recovery;
     bool is_silent = false;
     std::set<std::uint32_t> copying;  // These three kinds of replicas cannot be part of a majority.
     std::set<std::uint32_t> lost;
