@@ -26,9 +26,15 @@ bool is_divided(ShardId shard, const ReadRows& read) {
   return page && page->rows.size() > undivided_rows_max;
 }
 
-bool scan_share(ShardId shard, std::uint8_t first_byte, const ReadRows& read,
-                const std::function<void(const Reference&)>& visit) {
-  const std::string prefix = keys::blob_begin(shard) + static_cast<char>(first_byte);
+std::vector<Slice> slices_of(ShardId shard, const std::optional<std::vector<std::uint8_t>>& share,
+                             const ReadRows& read) {
+  if (!share || !is_divided(shard, read)) return {std::nullopt};
+  return {share->begin(), share->end()};
+}
+
+bool scan_slice(ShardId shard, Slice slice, const ReadRows& read, const std::function<void(const Reference&)>& visit) {
+  if (!slice) return scan_references(shard, read, visit).has_value();
+  const std::string prefix = keys::blob_begin(shard) + static_cast<char>(*slice);
   for (RangeRead range{prefix, keys::prefix_end(prefix), 1'000};;) {
     const std::optional<RangeResult> page = read(range);
     if (!page) return false;

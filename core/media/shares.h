@@ -28,9 +28,15 @@ class ShareTurns {
 
 [[nodiscard]] bool is_divided(ShardId shard, const ReadRows& read);
 
-// Visits the file references whose hash begins with that byte. Returns false after a read error. Unlike
-// scan_references(), this does not prove that a row is absent.
-[[nodiscard]] bool scan_share(ShardId shard, std::uint8_t first_byte, const ReadRows& read,
+// The file references of a shard whose hash begins with this byte, or all of them.
+using Slice = std::optional<std::uint8_t>;
+
+// Returns the slices that a job scans. It covers the whole shard if it has no `share`, or if the shard is small.
+[[nodiscard]] std::vector<Slice> slices_of(ShardId shard, const std::optional<std::vector<std::uint8_t>>& share,
+                                           const ReadRows& read);
+
+// Returns false after a read error. Only a scan of all references proves that a row is absent.
+[[nodiscard]] bool scan_slice(ShardId shard, Slice slice, const ReadRows& read,
                               const std::function<void(const Reference&)>& visit);
 
 }  // namespace chasqui::media

@@ -71,23 +71,23 @@ void FileKeeper::look_at_owed() {
   }
   for (const auto& [replica, is_question] : owed) {
     const auto& [node, shard] = replica;
-    if (compare(node, shard) == 0U && is_question) nodes_[node].has_all_files(shard);
+    const std::optional<Missing> missing = compare(node, shard);
+    if (missing && missing->count == 0 && is_question) nodes_[node].has_all_files(shard);
   }
 }
 
 // Of a shard without a replica here there are no rows.
-std::optional<std::uint64_t> FileKeeper::compare(std::size_t node, ShardId shard,
-                                                 const std::vector<std::uint8_t>* share) const {
+std::optional<FileKeeper::Missing> FileKeeper::compare(std::size_t node, ShardId shard, const Share& share) const {
   std::vector<NodeId> others = placement_.get()->nodes_of(shard);
   std::erase(others, nodes_[node].node);
   bool is_told = false;
-  std::uint64_t missing = 0;
+  Missing missing;
   const auto visit = [&](const media::Reference& row) {
     if (is_stopping_ || (mover_ != nullptr && !row.needs_local_file())) return;
     if (row.direct_id.empty() && files_.blobs->has(row.hash)) return;
     const bool has_moved = !row.needs_local_file() || files_.blobs->has_moved(row.hash);
     if (has_moved && mover_ == nullptr) {
-      ++missing;
+      missing.add(row.hash);
       if (std::exchange(is_told, true)) return;
       return logging::log(
           logging::Level::Error,
@@ -97,7 +97,7 @@ std::optional<std::uint64_t> FileKeeper::compare(std::size_t node, ShardId shard
     if (has_moved && mover_->has_own_object({node, shard, row.hash, row.size_bytes, row.stored})) return;
     const absl::Status learned = mover_ != nullptr ? mover_->learn(row.hash) : absl::NotFoundError("");
     if (learned.ok()) return;
-    ++missing;
+    missing.add(row.hash);
     const bool is_in_bucket = mover_ != nullptr && mover_->bring_back(row.hash);
     if (!others.empty()) {
       nodes_[node].want({row.hash, row.size_bytes, others});
@@ -107,11 +107,8 @@ std::optional<std::uint64_t> FileKeeper::compare(std::size_t node, ShardId shard
     }
   };
   const RowScan scan = rows_.snapshot(node);
-  const auto visit_byte = [&](std::uint8_t first_byte) { return media::scan_share(shard, first_byte, scan, visit); };
-  const bool is_read = share != nullptr && media::is_divided(shard, scan)
-                           ? std::ranges::all_of(*share, visit_byte)
-                           : media::scan_references(shard, scan, visit).has_value();
-  if (!is_read) {
+  const auto scan_slice = [&](media::Slice slice) { return media::scan_slice(shard, slice, scan, visit); };
+  if (!std::ranges::all_of(media::slices_of(shard, share, scan), scan_slice)) {
     if (scan.was_replaced(shard)) return std::nullopt;  // The core has the new rows compared.
     logging::log(logging::Level::Error, "the file references of a shard are damaged: run chasqui cluster verify",
                  {{"shard", shard.value()}});
@@ -121,29 +118,35 @@ std::optional<std::uint64_t> FileKeeper::compare(std::size_t node, ShardId shard
 }
 
 std::uint64_t FileKeeper::compare_due(std::uint64_t hour) {
-  const std::vector<std::uint8_t> share =
+  const std::vector<std::uint8_t> due =
       turns_.take(WallTime{static_cast<std::int64_t>(hour) * 3'600'000}, seconds(3'600));
-  const auto were_complete = std::exchange(complete_, {});
-  std::uint64_t missing = 0;
-  for (std::size_t node = 0; node < nodes_.size(); ++node) {
-    for (const ShardId shard : rows_.shards(node)) {
-      if (is_stopping_) return missing;
-      const auto lacking = compare(node, shard, were_complete.contains({node, shard}) ? &share : nullptr);
-      if (lacking == 0U) complete_.emplace(node, shard);
-      missing += lacking.value_or(0);
-    }
-  }
-  return missing;
+  for (auto& [replica, missing] : last_findings_) missing.first_bytes.insert(due.begin(), due.end());
+  last_findings_ = compare_replicas(last_findings_);
+  return count_missing(last_findings_);
 }
 
 std::uint64_t FileKeeper::compare_all() const {
-  std::uint64_t missing = 0;
+  return count_missing(compare_replicas({}));
+}
+
+FileKeeper::Findings FileKeeper::compare_replicas(const Findings& earlier) const {
+  Findings findings;
   for (std::size_t node = 0; node < nodes_.size(); ++node) {
     for (const ShardId shard : rows_.shards(node)) {
-      if (!is_stopping_) missing += compare(node, shard).value_or(0);
+      if (is_stopping_) return findings;
+      Share share;
+      if (const auto known = earlier.find({node, shard}); known != earlier.end())
+        share.emplace(known->second.first_bytes.begin(), known->second.first_bytes.end());
+      if (auto missing = compare(node, shard, share)) findings[{node, shard}] = *std::move(missing);
     }
   }
-  return missing;
+  return findings;
+}
+
+std::uint64_t FileKeeper::count_missing(const Findings& findings) {
+  std::uint64_t count = 0;
+  for (const auto& [replica, missing] : findings) count += missing.count;
+  return count;
 }
 
 // Of each hour those whose hash begins so: however often the process starts anew, all have their turn.

@@ -1,6 +1,6 @@
 // What should be here is here, and what nobody wants goes: the files of a process are compared with what its nodes'
-// stores say, when it starts and each hour, and read through within six days. Of a large shard that lacked nothing,
-// each hour covers one share (core/media/shares.h).
+// stores say, when it starts and each hour, and read through within six days. Of a large shard, each hour covers
+// one share (core/media/shares.h), and the first bytes of the hashes that were missing before.
 //
 // A file that is missing, or found damaged, is looked for in the object store, if there is one, and wanted from the
 // other replicas. core/media/retention.h decides which files are removed. On a thread of its own.
@@ -66,11 +66,25 @@ class FileKeeper {
   void look_at(std::size_t node, ShardId shard, bool is_question = false);
 
  private:
+  struct Missing {
+    std::uint64_t count = 0;
+    std::set<std::uint8_t> first_bytes;  // of their hashes
+
+    void add(const std::string& hash) {
+      ++count;
+      first_bytes.insert(static_cast<std::uint8_t>(hash[0]));
+    }
+  };
+  using Findings = std::map<std::pair<std::size_t, ShardId>, Missing>;  // by replica
+  using Share = std::optional<std::vector<std::uint8_t>>;
+
   void look_at_owed();
-  // Requests the missing files and returns their number, or nullopt if the shard's references cannot be verified.
+  // Requests the missing files and returns them, or nullopt if the shard's references cannot be verified.
   // If `share` is given, it covers only the hashes of a large shard that have these first bytes.
-  [[nodiscard]] std::optional<std::uint64_t> compare(std::size_t node, ShardId shard,
-                                                     const std::vector<std::uint8_t>* share = nullptr) const;
+  [[nodiscard]] std::optional<Missing> compare(std::size_t node, ShardId shard, const Share& share = {}) const;
+  // Of a replica that is in `earlier`, it covers only the first bytes listed there.
+  [[nodiscard]] Findings compare_replicas(const Findings& earlier) const;
+  [[nodiscard]] static std::uint64_t count_missing(const Findings& findings);
   [[nodiscard]] std::uint64_t compare_all() const;
   void read_through(std::uint64_t hour);
   void sweep(const ErasurePermit& permit);
@@ -86,7 +100,7 @@ class FileKeeper {
   std::atomic<std::uint64_t> missing_{0};
   std::optional<std::uint64_t> hour_read_;
   media::ShareTurns turns_;
-  std::set<std::pair<std::size_t, ShardId>> complete_;  // the replicas that lacked no file at the last look
+  Findings last_findings_;
   media::FileSweep sweep_;
   IoThrottle throttle_;
   Worker worker_{1, 1};

@@ -96,7 +96,7 @@ TEST(FileKeeper, a_file_with_right_sums_and_another_name_is_damaged) {
   EXPECT_EQ(t.look(hour_of(hash)), std::vector{hash});
 }
 
-TEST(FileKeeper, a_large_shard_is_compared_one_share_per_hour_until_a_file_is_missing) {
+TEST(FileKeeper, a_large_shard_is_compared_one_share_per_hour_and_where_a_file_was_missing) {
   Keeping t;
   const std::string popular = t.keep("forwarded");
   state::Blob blob;
@@ -116,6 +116,9 @@ TEST(FileKeeper, a_large_shard_is_compared_one_share_per_hour_until_a_file_is_mi
   EXPECT_EQ(keeper.compare_due(turn - 1), 0U);
   EXPECT_EQ(keeper.compare_due(turn), 1U);
   EXPECT_EQ(keeper.compare_due(turn + 1), 1U);
+  std::filesystem::remove(t.path_of(popular));
+  EXPECT_EQ(keeper.compare_due(turn + 1), 1U) << "a lost file must not cause a scan of the whole shard";
+  EXPECT_EQ(keeper.compare_due(turn + 1 + media::share_count), 2 + media::undivided_rows_max);
   keeper.stop();
 }
 

@@ -80,11 +80,8 @@ absl::Status ObjectAudit::check_file(const std::string& hash, const PayForBytes&
 absl::Status ObjectAudit::check_replica(std::size_t node, ShardId shard, const Share& share, const PayForBytes& pay) {
   for (const Coverage before = coverage_;; coverage_ = before) {
     const RowScan snapshot = rows_.snapshot(node);
-    if (share && media::is_divided(shard, snapshot)) {
-      for (const std::uint8_t byte : *share) CHASQUI_TRY(check_rows(node, shard, snapshot, byte, pay));
-    } else {
-      CHASQUI_TRY(check_rows(node, shard, snapshot, std::nullopt, pay));
-    }
+    for (const media::Slice slice : media::slices_of(shard, share, snapshot))
+      CHASQUI_TRY(check_rows(node, shard, snapshot, slice, pay));
     if (!snapshot.was_replaced(shard)) return absl::OkStatus();
     rows_.wait_for_replacement(node);
   }
@@ -94,8 +91,7 @@ absl::Status ObjectAudit::check_replica(std::size_t node, ShardId shard, const S
 absl::Status ObjectAudit::check_rows(std::size_t node, ShardId shard, const RowScan& snapshot,
                                      std::optional<std::uint8_t> first_byte, const PayForBytes& pay) {
   const auto scan = [&](const std::function<void(const media::Reference&)>& visit) {
-    return first_byte ? media::scan_share(shard, *first_byte, snapshot, visit)
-                      : media::scan_references(shard, snapshot, visit).has_value();
+    return media::scan_slice(shard, first_byte, snapshot, visit);
   };
   std::size_t count = 0;
   // The scrub reports a damaged replica, whose rows are no evidence against the bucket.
