@@ -154,6 +154,7 @@ def bounds(young: dict[str, Counters], old: dict[str, Counters]) -> Iterator[tup
             yield f"short outage at {size}: bytes received", outage["peer_received_bytes"], 2 * outage["missed_bytes"] + SLACK_BYTES
         if disk := results.get("replaced disk"):
             yield f"replaced disk at {size}: bytes written", disk["written_bytes"], 1.5 * disk["store_bytes"] + 40 * SLACK_BYTES
+            yield f"replaced disk at {size}: bytes received", disk["peer_received_bytes"], 1.25 * disk["written_bytes"] + 10 * SLACK_BYTES
     for name in ("restart", "short outage"):
         for key in ("read_bytes", "written_bytes", "peer_received_bytes", "bucket_requests") if name in old else ():
             slack = {"bucket_requests": 20, "read_bytes": SLACK_BYTES + old[name]["metadata_bytes"]}.get(key, SLACK_BYTES)

@@ -75,6 +75,35 @@ TEST(Install, a_state_newer_than_its_descriptor_is_not_applied_to_twice) {
 }
 
 // The configuration that a second offer brings is freed by nobody if the library is shown it: the leak check sees it.
+TEST(Rule27, a_follower_that_waits_for_its_snapshot_is_not_sent_the_log_again_and_again) {
+  Bench bench(1);
+  bench.reads_log = true;
+  bench.have(servers({1, 2, 3}));
+  bench.boot();
+  bench.lead(2);
+  bench.run([&](Outputs& out) { EXPECT_TRUE(bench.group->compact(bench.now(), RaftIndex(2), 0, out)); });
+  bench.sync();
+  const auto entries_in_largest_append = [&] {
+    int most = 0;
+    for (const auto& message : bench.sent(peer::RaftMessage::kAppend, 3))
+      most = std::max(most, message.append().entries_size());
+    return most;
+  };
+  bench.receive(bench.append_result(3, 0, 1));
+  for (int heartbeat = 0; heartbeat < 20; ++heartbeat) {
+    bench.sleep_until_deadline();
+    ASSERT_TRUE(bench.propose("live chat").ok());
+    bench.sync();
+    bench.receive(bench.append_result(2, bench.group->last_index().value()));
+  }
+  ASSERT_FALSE(bench.sent(peer::RaftMessage::kInstall, 3).empty());
+  EXPECT_EQ(entries_in_largest_append(), 1);
+
+  bench.receive(bench.append_result(3, 2));
+  bench.sleep_until_deadline();
+  EXPECT_GT(entries_in_largest_append(), 1) << "it has installed the snapshot";
+}
+
 TEST(Rule11, offers_during_an_install_leak_nothing_and_change_nothing) {
   Bench bench(2);
   begin(bench);

@@ -89,6 +89,8 @@ void RaftGroup::send(const raft_message& message, Outputs& out) {
       // The library leaves `entries` uninitialised.
       auto* append = sent.mutable_append();
       stamp_append(ReplicaId(message.server_id), *append);
+      // A follower ignores entries until it has its snapshot, but the library repeats them with every heartbeat.
+      const bool is_probe = lagging_.was_offered_snapshot(ReplicaId(message.server_id));
       std::uint64_t bytes = 0;
       for (unsigned i = 1; i <= message.append_entries.n_entries; ++i) {
         const RaftIndex index(message.append_entries.prev_log_index + i);
@@ -96,7 +98,7 @@ void RaftGroup::send(const raft_message& message, Outputs& out) {
         const LogEntry& entry = tail_.at(index);
         // Rule 27: the remaining entries count as lost, and the library sends them again.
         bytes += entry.payload ? entry.payload->size() : 0;
-        if (i > 1 && bytes > bounds::peer_frame_bytes_max * 3 / 4) break;
+        if (i > 1 && (is_probe || bytes > bounds::peer_frame_bytes_max * 3 / 4)) break;
         add_entry(entry, *append);
       }
       break;

@@ -64,6 +64,7 @@ class Bench {
     settings.self = ReplicaId(self_);
     settings.random = static_cast<unsigned>(self_ * 7919);
     settings.quiesce_after = quiesce_after;
+    settings.reads_log = reads_log;
     group = std::make_unique<RaftGroup>(settings, rules_);
     base_ = disk.given();
     out = Outputs();
@@ -203,6 +204,7 @@ class Bench {
 
   std::int64_t ms = 10'000;
   Duration quiesce_after{};
+  bool reads_log = false;
   TestDisk disk;
   std::unique_ptr<RaftGroup> group;
   Outputs out;  // all since boot
