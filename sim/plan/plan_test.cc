@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "sim/plan/plan_draw.h"
 #include "sim/plan/plan_text.h"
@@ -52,7 +53,8 @@ TEST(Plan, calm_has_no_faults_and_single_only_one_family) {
              item.kind == ItemKind::File || item.kind == ItemKind::Fetch || item.kind == ItemKind::Api ||
              item.kind == ItemKind::Retention || item.kind == ItemKind::Push || item.kind == ItemKind::Chat ||
              item.kind == ItemKind::Grants || item.kind == ItemKind::Scenario ||
-             item.kind == ItemKind::BackupScenario || item.kind == ItemKind::Call || item.kind == ItemKind::Setting;
+             item.kind == ItemKind::BackupScenario || item.kind == ItemKind::Call || item.kind == ItemKind::Setting ||
+             item.kind == ItemKind::MoveFiles;
     }));
   }
   EXPECT_NEAR(seen[PlanClass::Calm], 30, 20);
@@ -69,7 +71,10 @@ TEST(Plan, every_kind_of_item_is_drawn_sooner_or_later) {
     for (const Item& item : draw_plan(seed, {.nodes = 5, .changing = true}).items) ++seen[item.kind];
     for (const Item& item : draw_plan(seed, {.nodes = 6, .changing = true, .cells = true}).items) ++seen[item.kind];
   }
-#define CHASQUI_SIM_ITEM(name, word, meaning) EXPECT_GT(seen[ItemKind::name], 0) << word;
+  // Only a scenario has these, and sim/check_scenarios.py plays each of its actions.
+  const std::set of_scenarios{ItemKind::PowerOff, ItemKind::Destroy, ItemKind::MoveFrom, ItemKind::CutRanges};
+#define CHASQUI_SIM_ITEM(name, word, meaning) \
+  EXPECT_NE(seen[ItemKind::name] > 0, of_scenarios.contains(ItemKind::name)) << word;
   CHASQUI_SIM_ITEMS(CHASQUI_SIM_ITEM)
 #undef CHASQUI_SIM_ITEM
 }

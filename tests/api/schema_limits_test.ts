@@ -112,7 +112,9 @@ function* trialsOf(reference: Schema, name: string): Generator<Trial> {
       isValid: false,
     };
   }
-  const text = (size: number) => (name === 'url' ? url.padEnd(size, 'a') : letters(size));
+  // A few random digits can be a password that is too easy to guess.
+  const start = name === 'url' ? url : name.endsWith('password') ? 'xQ7!w' : '';
+  const text = (size: number) => start + letters(Math.max(0, size - start.length));
   for (const keyword of ['minimum', 'maximum'] as const) yield* around(keyword, (size) => size);
   for (const keyword of ['minItems', 'maxItems'] as const)
     yield* around(keyword, (size) => Array<unknown>(size).fill(item));
