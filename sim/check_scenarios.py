@@ -109,7 +109,9 @@ class Scenarios(unittest.TestCase):
         self.assertIn("\nshards 2\n", run("plan", "s.toml"))
 
     def test_a_step_that_does_not_happen_fails_unless_that_is_expected(self) -> None:
-        for steps, outcome in {("20s remove c",): "refused", ("10s crash a for 20s", "20s pause a for 1s"): "impossible"}.items():
+        outcomes = {("20s remove c",): "refused", ("10s crash a for 20s", "20s pause a for 1s"): "impossible",
+                    ("10s crash a for 20s", "20s hang-disk a for 5s"): "impossible"}
+        for steps, outcome in outcomes.items():
             self.assertIn(f'the step "{steps[-1]}" was {outcome}: ', run("run", write(THREE, *steps), code=1))
             self.assertIn(f"{outcome}, as expected", run("run", write(THREE, *steps[:-1], f"{steps[-1]} expect {outcome}")))
         self.assertIn("was done", run("run", write(THREE, "20s crash a expect refused"), code=1))
@@ -118,6 +120,13 @@ class Scenarios(unittest.TestCase):
         self.assertIn("4 shards permanently lost the majority", run("run", write(THREE, "20s destroy a", "25s wipe b"), code=1))
         answer = json.loads(run("run", write('servers = ["alone"]\n' + SMALL, "20s destroy alone"), "--json", code=1))
         self.assertGreater(answer["lost"]["median"], 80)
+
+    def test_disks_that_lose_their_last_writes_lose_only_the_last_messages(self) -> None:
+        answer = json.loads(run("run", write(THREE, "40s lose-writes all by 1s"), "--json", "--seeds", "1..4", code=1))
+        self.assertIn(answer["lost"]["worst"], range(1, 30))
+
+    def test_handovers_after_hung_disks_break_no_invariant(self) -> None:
+        run("run", write(THREE, "20s hang-disk all for 60s", "25s crash all for 1s"), "--seeds", "1..5")
 
     def test_until_the_fault_ends_is_said_only_if_a_longer_fault_means_a_longer_wait(self) -> None:
         self.assertIn('until the fault ends: "20s crash a, b for 5s"', run("run", write(THREE, "20s crash a, b for 5s")))

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 
+#include "core/base/ids.h"
 #include "sim/event_queue.h"
 
 namespace chasqui::sim {
@@ -25,5 +27,8 @@ struct MajorityLoss {
   Time at = 0;               // 0: never
   std::uint32_t shards = 0;  // at the end of the run. 0: only the cluster map is affected.
 };
+
+// The nodes that never start again, each with the last index of every shard that can still be read from its disk.
+using LostNodes = std::map<std::uint32_t, std::map<ShardId, RaftIndex>>;
 
 }  // namespace chasqui::sim

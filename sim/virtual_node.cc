@@ -45,6 +45,14 @@ std::string VirtualNode::data_loss() const {
   return guard.missing(log.tails());
 }
 
+std::map<ShardId, RaftIndex> VirtualNode::salvageable() const {
+  std::map<ShardId, RaftIndex> ends;
+  if (lost.empty()) return ends;  // Only a disk that has lost its last writes is otherwise intact.
+  for (const auto& [shard, tail] : log.tails()) ends[ShardId(shard)] = log.last_index(ShardId(shard));
+  for (const StoreFlushed::Shard& shard : applied()) ends[shard.shard] = std::max(ends[shard.shard], shard.applied);
+  return ends;
+}
+
 std::vector<StoreFlushed::Shard> VirtualNode::applied() const {
   std::vector<StoreFlushed::Shard> list;
   for (std::uint32_t shard = 0; shard < shard_ids_max; ++shard) {

@@ -152,6 +152,8 @@ struct VirtualNode {
   [[nodiscard]] std::string data_loss() const;
   // Raft index up to which the store's state is applied, for each shard that has any.
   [[nodiscard]] std::vector<StoreFlushed::Shard> applied() const;
+  // For a node that refuses to start: up to which index an operator could still read each shard from its disk.
+  [[nodiscard]] std::map<ShardId, RaftIndex> salvageable() const;
   [[nodiscard]] ReadDone serve(const Read& read) const;
   // Whether a log that ends before the state's applied index is as it may be: the state came from another node just
   // now.

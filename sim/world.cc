@@ -76,7 +76,7 @@ Report World::run() {
   report.marks = world.rare_branches.reached();
   report.items = world.outcomes.all();
   for (const auto& node : world.nodes) {
-    if (node->refused) report.lost_nodes.insert(node->index);
+    if (node->refused) report.lost_nodes[node->index] = node->salvageable();
   }
   report.majority_loss = world.outcomes.majority_loss();
   return report;

@@ -107,9 +107,9 @@ struct Report {
   std::map<std::string, std::uint64_t> answers;  // that nodes have given, by request and code
   std::uint64_t records = 0;                     // of the trace hash
   ProgressCounts progress;
-  std::vector<ItemOutcome> items;      // in the order of the plan
-  std::set<std::uint32_t> lost_nodes;  // that never start again
-  MajorityLoss majority_loss;          // only in the plan of a scenario
+  std::vector<ItemOutcome> items;  // in the order of the plan
+  LostNodes lost_nodes;
+  MajorityLoss majority_loss;  // only in the plan of a scenario
 };
 
 class Course;

@@ -137,6 +137,7 @@ void ControlTraffic::check_handover(Time at, const HandoverBegan& handover) {
   Node& node = nodes_[handover.node];
   const Replica& replica = node.replicas[handover.shard];
   if (!is_steady(at) || rule_.has_old_program() || rule_.conditions().is_slowed) return;
+  if (!rule_.conditions().works[handover.node]) return;  // Its disk has hung until a moment ago.
   const auto describe = [&](std::string_view reason) {
     return absl::StrCat("node ", handover.node, " hands shard ", handover.shard.value(), " to node ", handover.to, ", ",
                         std::string(reason));

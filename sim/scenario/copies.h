@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "sim/history.h"
+#include "sim/item_outcome.h"
 
 namespace chasqui::sim::scenario {
 
@@ -37,15 +38,18 @@ class Copies {
     }
   }
 
-  // Returns the number of accepted messages that only these nodes hold.
-  [[nodiscard]] std::uint64_t lost_with(const std::set<std::uint32_t>& nodes) const {
+  // Returns the number of accepted messages that no disk holds any more.
+  [[nodiscard]] std::uint64_t lost_with(const LostNodes& nodes) const {
     const auto is_lost = [&](const SendKey& key) {
       const auto send = sends_.find(key);
       if (send == sends_.end() || !held_.contains(send->second.first)) return true;
+      const auto& [shard, index] = send->second;
       const auto keeps = [&](const auto& held) {
-        return !nodes.contains(held.first) && held.second >= send->second.second;
+        const auto lost = nodes.find(held.first);
+        if (lost == nodes.end()) return held.second >= index;
+        return lost->second.contains(shard) && lost->second.at(shard) >= index;
       };
-      return std::ranges::none_of(held_.at(send->second.first), keeps);
+      return std::ranges::none_of(held_.at(shard), keeps);
     };
     return static_cast<std::uint64_t>(std::ranges::count_if(accepted_, is_lost));
   }

@@ -45,7 +45,7 @@ constexpr auto all_verbs = std::to_array<Verb>({
     {"wipe", Operand::Servers, brief, ItemKind::Wipe,
      "The server returns with an empty disk, and the operator runs `cluster replace`."},
     {"revert-disk", Operand::Servers, brief, ItemKind::StaleDisk,
-     "The disk is copied, and at the end the server restarts from that copy."},
+     "The server restarts from an old copy of its disk, notices, and exits. The operator replaces it at once."},
     {"lose-writes", Operand::Servers, brief, ItemKind::LostSyncs,
      "The disk only pretends to sync for that long, and then loses power.", 0, 0, 60 * second},
     {"corrupt-log", Operand::Servers, brief, ItemKind::Damage,

@@ -54,10 +54,12 @@ TEST(Copies, a_message_is_lost_only_if_no_surviving_log_has_it) {
     copies.see(EntryLogged{node, ShardId(0), RaftIndex(node == 2 ? 6 : 7), {}, {}});
   copies.see(EntryCommitted{0, {{}, RaftIndex(7), {}, {send}}});
   copies.see(AnswerLeft{0, key, client::OK, Seq(1), {}});
-  EXPECT_EQ(copies.lost_with({0, 2}), 0U);
-  EXPECT_EQ(copies.lost_with({0, 1}), 1U);
+  EXPECT_EQ(copies.lost_with({{0, {}}, {2, {}}}), 0U);
+  EXPECT_EQ(copies.lost_with({{0, {}}, {1, {}}}), 1U);
+  EXPECT_EQ(copies.lost_with({{0, {}}, {1, {{ShardId(0), RaftIndex(7)}}}}), 0U);
+  EXPECT_EQ(copies.lost_with({{0, {}}, {1, {{ShardId(0), RaftIndex(6)}}}}), 1U);
   copies.see(ReplicaLost{1, ShardId(0), true});
-  EXPECT_EQ(copies.lost_with({0}), 1U);
+  EXPECT_EQ(copies.lost_with({{0, {}}}), 1U);
 }
 
 }  // namespace

@@ -31,6 +31,11 @@ bool needs_a_running_node(ItemKind kind) {
   return is_one_of(kind, {Crash, PowerOff, Pause, Stop, Wipe, Rot, Damage, LostSyncs, Verify, TrimLogs, BreakAll});
 }
 
+bool only_hinders(ItemKind kind) {
+  using enum ItemKind;
+  return is_one_of(kind, {StuckDisk, StuckPrefetch, FullDisk, Degrade, FrozenClock});
+}
+
 // Returns what is missing if the run ends first, or nullptr if the item takes effect immediately.
 const char* awaited_effect(ItemKind kind) {
   if (kind == ItemKind::SyncError) return "the node never synced its log";
@@ -58,6 +63,8 @@ std::string Outcomes::obstacle(const Item& item) const {
   const bool is_crash = item.kind == ItemKind::Crash || item.kind == ItemKind::PowerOff;
   const bool prolongs = is_crash && plan_.is_scenario() && now() + item.length > node.down_until;
   if (needs_a_running_node(item.kind) && !node.up() && !prolongs) return name + " is not running";
+  const bool is_down_throughout = !node.up() && node.down_until >= now() + item.length;
+  if (plan_.is_scenario() && only_hinders(item.kind) && is_down_throughout) return name + " is not running";
   return item.kind == ItemKind::Stop && node.is_stopping ? name + " is already stopping" : "";
 }
 
