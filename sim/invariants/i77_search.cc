@@ -88,9 +88,13 @@ std::string SearchResults::fault(const Request& request, const client::SearchPag
   }
   const GroupModel* group = model_.group(request.conversation);
   if (group != nullptr && group->joined(request.user) > request.head) return {};  // The user may see more by now.
-  for (Seq seq = std::min(request.head, Seq(before.value() - 1)); seq >= first; seq = Seq(seq.value() - 1)) {
+  // The scan ends at the first event before `since_ms`. After a clock correction, that can be one that has just
+  // arrived.
+  const Seq head = model_.head(request.conversation);
+  for (Seq seq = std::min(head, Seq(before.value() - 1)); seq >= first; seq = Seq(seq.value() - 1)) {
     if (reads(request, seq) && model_.event(request.conversation, seq)->time.ms < search.since_ms()) break;
-    if (is_due(request, seq) && !found.contains(seq)) return absl::StrCat("misses message ", seq.value());
+    if (seq <= request.head && is_due(request, seq) && !found.contains(seq))
+      return absl::StrCat("misses message ", seq.value());
   }
   return {};
 }
