@@ -283,8 +283,10 @@ void Device::answer_names(const client::NamesAsked& asked) {
   if (members_.contains(conversation)) return go();
   when_online([this, naming, go] {
     describe(naming->asked.conversation, [this, naming, go](const client::GroupDescribed& described) {
-      // If the connection broke the message is still here, and so is the question.
-      is_outage(described.status) && !client().is_connected() ? answer_names(naming->asked) : go();
+      if (!is_outage(described.status)) return go();
+      // The message waits, because it would otherwise lose its mentions.
+      auto timer = std::make_shared<boost::asio::steady_timer>(io_, std::chrono::milliseconds(200));
+      timer->async_wait([this, naming, timer](boost::system::error_code) { answer_names(naming->asked); });
     });
   });
 }

@@ -101,7 +101,16 @@ void ClientImpl::persisted(Now now, std::uint64_t count, Outputs& out) {
   pump(now, out);
 }
 
+void ClientImpl::check_connection(Now now, Outputs& out) {
+  link_.check(now.mono);
+  pump(now, out);
+}
+
 void ClientImpl::tick(Now now, Outputs& out) {
+  if (link_.has_failed_check(now.mono)) {
+    lose(now.mono, Duration{}, false, true, out);
+    link_.hurry(now.mono);
+  }
   if (link_.is_up() && requests_.next_deadline() <= now.mono) lose(now.mono, Duration{}, false, true, out);
   pump(now, out);
 }
@@ -116,7 +125,7 @@ MonoTime ClientImpl::next_deadline() const {
   next = earlier(next, phone_.next_deadline(is_connected()));
   if (link_.is_up()) next = earlier(next, requests_.next_deadline());
   if (!is_connected()) return next;
-  next = earlier(next, earlier(naming_.next(), outbox_.next_file_deadline()));
+  next = earlier(next, outbox_.next_file_deadline());
   next = earlier(next, earlier(sync_.next_deadline(), inbox_.next_deadline(now_)));
   if (!inbox_.is_verifying()) next = earlier(next, earlier(acks_.next_deadline(), outbox_.next_deadline()));
   next = earlier(next, identity_.next_deadline(now_));
@@ -165,7 +174,6 @@ void ClientImpl::lose(MonoTime now, Duration at_least, bool misunderstood, bool 
 void ClientImpl::forget_session(MonoTime now, Outputs& out) {
   if (outbox_.has_in_flight()) identity_.on_sends_lost(now);
   frames_.clear();
-  naming_.clear_all();
   unserved_since_ = MonoTime::never();
   outbox_.on_connection_lost();
   inbox_.on_connection_lost();
@@ -262,7 +270,6 @@ void ClientImpl::pump(Now now, Outputs& out) {
   }
   if (link_.connect_due(now.mono)) out.connect = true;
   if (is_connected()) {
-    name_those_due(now.mono);
     if (!config_.fetch_events) sync_.wait_for_nothing();
     if (std::optional<ClientFrame> wanted = settings_.advance(now.mono, out)) {
       wanted->set_request_id(request(now.mono, Asked::Settings));

@@ -54,8 +54,8 @@ struct Received {  // an event, taken: of others, and of this user's own devices
   ConversationId conversation;
   Event event;
 };
-// What was sent names people: who are they? It waits for name(), but at most names_wait once there is a connection, and
-// then means nobody. Asked again in the next life.
+// A message mentions people by username. It waits, with all later messages of its conversation, until the owner has
+// looked them up and called name(). The request is repeated after a restart.
 struct NamesAsked {
   ConversationId conversation;
   OutboxSeq outbox_seq;
@@ -191,8 +191,6 @@ using Happening =
                  GroupDescribed, HiddenMoved, HiddenSaid, PresenceHeard, TypingHeard, PrivacyDone, ProfileDone,
                  DevicesDone, DeviceDone, GateMoved, GateDone, JournalOutdated, Ended, DeviceChanged>;
 
-constexpr Duration names_wait = seconds(2);
-
 // The result of Client::request().
 struct Response {
   std::uint64_t request = 0;
@@ -274,6 +272,9 @@ class Client {
   virtual void received(Now now, std::string_view server_message, Outputs& out) = 0;
   // So many records, of all handed out by this object, are on disk.
   virtual void persisted(Now now, std::uint64_t count, Outputs& out) = 0;
+  // The network may have changed, or the system may have dropped the socket without closing it. Connects now, or
+  // replaces a connection on which nothing arrives within Link::check_timeout.
+  virtual void check_connection(Now now, Outputs& out) = 0;
   virtual void tick(Now now, Outputs& out) = 0;
   [[nodiscard]] virtual MonoTime next_deadline() const = 0;
 

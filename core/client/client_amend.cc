@@ -72,7 +72,6 @@ absl::StatusOr<OutboxSeq> ClientImpl::amend(Now now, const ConversationId& conve
 
 void ClientImpl::withdraw(const ConversationId& conversation, OutboxSeq ticket, absl::Status why) {
   outbox_.withdraw(conversation, ticket);
-  naming_.clear({conversation, ticket});
   given_up_.emplace_back(journal_.last(), SendRefused{conversation, ticket, std::move(why)});
 }
 

@@ -297,9 +297,6 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
     hidden_.on_history_restored();
     hidden_.take_changes(out.chat_changes);
   }
-  for (const Outbox::Unnamed& message : outbox_.unnamed()) {
-    naming_.set({message.conversation, message.ticket}, now + names_wait);
-  }
   watching_.on_connected(now);
   gates_.on_connected();
   phone_.on_connected(now);

@@ -54,6 +54,7 @@ class ClientImpl final : public Client {
   void turned_away(Now now, Duration come_after, Outputs& out) override;
   void received(Now now, std::string_view server_message, Outputs& out) override;
   void persisted(Now now, std::uint64_t count, Outputs& out) override;
+  void check_connection(Now now, Outputs& out) override;
   void tick(Now now, Outputs& out) override;
   [[nodiscard]] MonoTime next_deadline() const override;
 
@@ -193,7 +194,6 @@ class ClientImpl final : public Client {
                                   Outputs& out);
   void ask_names(const ConversationId& conversation, OutboxSeq ticket, const Payload& payload, Outputs& out);
   void ask_all_names(Outputs& out);
-  void name_those_due(MonoTime now);
   void want_files(MonoTime now, Outputs& out);
   bool give_up(const ConversationId& conversation, OutboxSeq ticket, absl::Status why);
   void report_doubted_upload(const ConversationId& conversation);
@@ -283,7 +283,6 @@ class ClientImpl final : public Client {
   std::deque<std::pair<std::uint64_t, SendRefused>> given_up_;  // told once that record is safe
   MonoTime logout_at_{};                                        // Logout is not sent before
   bool logging_out_ = false;                                    // log_out() was called
-  Timers<std::pair<ConversationId, OutboxSeq>> naming_;         // until when names are waited for
   ServerClock clock_;
   Quiet quiet_;
   SettingsSync settings_{journal_};

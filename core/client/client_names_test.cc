@@ -1,4 +1,4 @@
-// What names people waits until it is said who they are, but not for long, and is sent whatever comes of it.
+// A message that mentions people waits until their usernames are resolved.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -58,20 +58,22 @@ TEST_F(ClientNamesTest, who_is_named_is_meant_and_nothing_overtakes) {
 TEST_F(ClientNamesTest, everyone_is_an_ordinary_handle_outside_groups) {
   ana.settle();
   ASSERT_TRUE(ana.send(chat, "hi @everyone").ok());
-  ana.settle_for(2'100);
+  name(OutboxSeq(1), {});
+  ana.settle();
   Payload payload;
   ASSERT_TRUE(payload.ParseFromString(server.logs.at(chat.str()).at(0).payload()));
   EXPECT_FALSE(payload.mentions_everyone());
 }
 
-TEST_F(ClientNamesTest, nobody_waits_long_for_a_name) {
+TEST_F(ClientNamesTest, a_slow_lookup_loses_no_mention) {
   ana.settle();
   ASSERT_TRUE(ana.send(chat, "hi @beto").ok());
-  ana.settle_for(1'900);
+  ana.settle_for(60'000);
   EXPECT_EQ(server.sends, 0U);
-  ana.settle_for(200);
+  name(OutboxSeq(1), {UserId(2)});
+  ana.settle();
   EXPECT_THAT(server.texts(chat), ElementsAre("hi @beto"));
-  EXPECT_THAT(mentions(1), IsEmpty());
+  EXPECT_THAT(mentions(1), ElementsAre(2));
 }
 
 TEST_F(ClientNamesTest, what_is_written_offline_is_kept_and_named_when_the_server_is_back) {
@@ -131,7 +133,8 @@ TEST_F(ClientNamesTest, what_a_backup_names_otherwise_than_it_was_sent_is_not_se
   ASSERT_TRUE(ana.send(chat, "hi @beto").ok());
   ana.settle();
   const std::vector<std::string> backup = ana.journal;
-  ana.settle_for(2'500);  // nobody said who that is
+  name(OutboxSeq(1), {});  // The lookup has found nobody.
+  ana.settle();
   ASSERT_THAT(server.texts(chat), ElementsAre("hi @beto"));
   ana.crash();
   ana.journal = backup;

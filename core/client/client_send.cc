@@ -60,7 +60,7 @@ absl::StatusOr<OutboxSeq> ClientImpl::queue(Now now, const ConversationId& conve
   std::vector<std::string>& references = how.references;
   payload.set_nonce(random_.bytes(bounds::nonce_bytes));
   const std::vector<PossibleHandles> places = config_.asks_names ? named_in(payload) : std::vector<PossibleHandles>();
-  // It is set now and withdrawn by name(), so that the mention survives an answer that comes too late.
+  // name() withdraws it if a member has that username.
   if (conversation.is_group() && std::ranges::any_of(places, may_mean_everyone)) payload.set_mentions_everyone(true);
   std::string bytes = payload.SerializeAsString();
   if (!std::ranges::all_of(references, is_text) || (!references.empty() && !Payload().ParseFromString(bytes))) {
@@ -87,7 +87,6 @@ absl::StatusOr<OutboxSeq> ClientImpl::queue(Now now, const ConversationId& conve
   }
   if (!ticket.ok()) return ticket;
   if (is_unnamed) ask_names(conversation, *ticket, payload, out);
-  if (is_unnamed && is_connected()) naming_.set({conversation, *ticket}, now.mono + names_wait);
   pump(now, out);
   return ticket;
 }
@@ -107,13 +106,8 @@ void ClientImpl::ask_all_names(Outputs& out) {
 void ClientImpl::name(Now now, const ConversationId& conversation, OutboxSeq outbox_seq,
                       const std::vector<UserId>& users, Outputs& out, bool everyone_is_member) {
   CHASQUI_ASSERT(users.size() <= bounds::mentions_max, "no more are meant than a server takes");
-  naming_.clear({conversation, outbox_seq});
   outbox_.name(conversation, outbox_seq, users, everyone_is_member);
   pump(now, out);
-}
-
-void ClientImpl::name_those_due(MonoTime now) {
-  while (const auto due = naming_.pop_due(now)) outbox_.name(due->first, due->second, {});
 }
 
 // ----------------------------------------------------------------------------------------------------------- files

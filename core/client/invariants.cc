@@ -25,13 +25,11 @@ void ClientImpl::check_invariants() const {
     CHASQUI_ASSERT(calls_.empty(), "the application's requests wait only for a session");
   } else {
     CHASQUI_ASSERT(requests_.size() == hellos, "without a session only Hello is unanswered");
-    CHASQUI_ASSERT(naming_.next() == MonoTime::never(), "the wait for names is timed only during a session");
   }
   CHASQUI_ASSERT(link_.state() != Link::State::Ended || calls_.empty(), "a client that has ended refuses all requests");
   CHASQUI_ASSERT(link_.is_up() || unserved_since_ == MonoTime::never(), "only a connection can be unserved");
   CHASQUI_ASSERT(given_up_.empty() || !journal_.is_safe(given_up_.front().first),
                  "a refusal is told once it is synced");
-  naming_.check_invariants();
   settings_.check_invariants();
   journal_.check_invariants();
   link_.check_invariants();
@@ -63,6 +61,8 @@ void Link::check_invariants() const {
   CHASQUI_ASSERT(!is_up() || generation_ > 0, "each connection has a generation");
   CHASQUI_ASSERT(!held_ || (!is_up() && state_ != State::Connecting), "a link that is held does not connect");
   CHASQUI_ASSERT(state_ != State::Live || failures_ == 0, "an answered Hello resets the backoff");
+  CHASQUI_ASSERT(answer_by_ == MonoTime::never() || is_up() || state_ == State::Connecting,
+                 "only a connection is checked");
 }
 
 void LoginRefusals::check_invariants() const {

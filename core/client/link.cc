@@ -37,7 +37,7 @@ bool Link::connect_due(MonoTime now) {
 void Link::on_connected(MonoTime now) {
   CHASQUI_ASSERT(state_ == State::Connecting, "only what was asked for can stand");
   state_ = State::Greeting;
-  heard_ = now;
+  on_heard(now);
 }
 
 void Link::on_greeted(MonoTime now) {
@@ -51,7 +51,8 @@ void Link::on_lost(MonoTime now, Duration at_least, bool misunderstood) {
   if (state_ == State::Stopped || state_ == State::Ended) return;
   if (state_ == State::Live && now - live_since_ > stood_well) misunderstandings_ = 0;
   if (misunderstood && misunderstandings_ < 30) ++misunderstandings_;
-  state_ = State::Waiting;
+  leave_for(State::Waiting);
+  invited_at_ = now + at_least;
   connect_at_ =
       now + std::max(full_jitter(random_, retry_base_, retry_cap_, std::max(failures_, misunderstandings_)), at_least);
   if (CHASQUI_CANARY("retry_at_once")) connect_at_ = now + Duration{1};
@@ -60,6 +61,11 @@ void Link::on_lost(MonoTime now, Duration at_least, bool misunderstood) {
 
 void Link::hurry(MonoTime now) {
   if (state_ == State::Waiting && misunderstandings_ == 0) connect_at_ = now;
+}
+
+void Link::check(MonoTime now) {
+  if (state_ == State::Waiting) hurry(std::min(connect_at_, std::max(now, invited_at_)));
+  if (state_ == State::Connecting || is_up()) answer_by_ = std::min(answer_by_, now + check_timeout);
 }
 
 void Link::release(MonoTime now) {
@@ -78,13 +84,13 @@ MonoTime Link::ping_at() const {
 }
 
 bool Link::ping_due(MonoTime now) const {
-  return state_ == State::Live && now >= ping_at();
+  return state_ == State::Live && (now >= ping_at() || answer_by_ != MonoTime::never());
 }
 
 MonoTime Link::next_deadline(bool ping_outstanding) const {
   if (state_ == State::Waiting && !held_) return connect_at_;
-  if (state_ == State::Live && !ping_outstanding) return ping_at();
-  return MonoTime::never();
+  if (state_ == State::Live && !ping_outstanding) return std::min(ping_at(), answer_by_);
+  return answer_by_;
 }
 
 std::uint64_t Link::next_generation(WallTime wall) {

@@ -326,7 +326,12 @@ void Devices::lose_network(Device& device, const Item& item) {
 
 void Devices::find_network(Device& device) {
   device.network = true;
-  if (device.up() && !device.started) start(device);
+  if (!device.up()) return;
+  if (!device.started) return start(device);
+  if (device.index % 2 == 0) return;  // Not every platform reports that the network is back.
+  client::Outputs outputs;
+  device.client->check_connection(device.now(now()), outputs);
+  carry_out(device, outputs);
 }
 
 void Devices::heal() {

@@ -50,6 +50,7 @@ class Run {
         return client_.turned_away(now_, milliseconds(call_.disconnected()), out_), absl::OkStatus();
       case Call::kReceived: return client_.received(now_, call_.received(), out_), absl::OkStatus();
       case Call::kPersisted: return client_.persisted(now_, call_.persisted(), out_), absl::OkStatus();
+      case Call::kCheckConnection: return client_.check_connection(now_, out_), absl::OkStatus();
       case Call::kTick: return client_.tick(now_, out_), absl::OkStatus();
       case Call::kSend: return in(call_.send().conversation(), &Run::send);
       case Call::kFileBrought: return in(call_.file_brought().file().conversation(), &Run::file_brought);
