@@ -127,6 +127,10 @@ absl::Status copy_files(const Options& options) {
   if (!transfer.ok()) return transfer.status();
   for (const client::Attachment& file : found->files) {
     if (absl::Status status = transfer->copy(found->conversation, found->seq, file, *to); !status.ok()) return status;
+    client::Attachment small;
+    small.set_hash(file.rendition().hash());
+    // Without it, readers show the original.
+    if (file.has_rendition()) transfer->copy(found->conversation, found->seq, small, *to).IgnoreError();
   }
   return absl::OkStatus();
 }

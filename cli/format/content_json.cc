@@ -104,6 +104,11 @@ absl::Status read_files(const json::array& files, Payload& payload) {
     file.set_height(static_cast<std::uint32_t>(number_at(object, "height")));
     file.set_duration_ms(static_cast<std::uint32_t>(number_at(object, "duration_ms")));
     (void)absl::Base64Unescape(string_at(object, "preview"), file.mutable_preview());
+    if (const json::object* small = object_at(object, "rendition")) {
+      file.mutable_rendition()->set_hash(absl::HexStringToBytes(string_at(*small, "hash")));
+      file.mutable_rendition()->set_size_bytes(number_at(*small, "size"));
+      file.mutable_rendition()->set_type(string_at(*small, "type"));
+    }
   }
   if (files.size() <= bounds::attachments_max) return absl::OkStatus();
   return absl::InvalidArgumentError(
@@ -199,6 +204,10 @@ json::object file_object(const client::Attachment& file) {
   if (file.height() != 0) object["height"] = file.height();
   if (file.duration_ms() != 0) object["duration_ms"] = file.duration_ms();
   if (!file.preview().empty()) object["preview"] = absl::Base64Escape(file.preview());
+  if (const client::Rendition& small = file.rendition(); file.has_rendition()) {
+    object["rendition"] = {
+        {"hash", absl::BytesToHexString(small.hash())}, {"size", small.size_bytes()}, {"type", small.type()}};
+  }
   return object;
 }
 

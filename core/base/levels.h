@@ -90,6 +90,7 @@ constexpr std::uint32_t search = 18;            // leaders search the messages o
 constexpr std::uint32_t floors = 18;            // retention deletes the rows of the events that it has erased
 constexpr std::uint32_t moved_blobs = 18;       // a row records that its file has moved to the object store
 constexpr std::uint32_t shared_checks = 18;     // each node verifies its share of the backup
+constexpr std::uint32_t renditions = 18;        // a message also keeps the small versions of its photos
 constexpr std::uint32_t newest = 18;            // that this program applies
 
 }  // namespace chasqui::levels

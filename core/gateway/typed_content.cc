@@ -226,7 +226,10 @@ absl::Status check_typed(const Payload& payload, log::Send& facts) {
   // Released clients copy this field when they forward a message.
   facts.set_mentions_everyone(payload.mentions_everyone() && payload.forwards() == 0);
   if (payload.has_everyone_role()) facts.set_everyone_role(static_cast<std::uint32_t>(payload.everyone_role()));
-  for (const client::Attachment& file : payload.files().attachments()) facts.add_blobs(file.hash());
+  for (const client::Attachment& file : payload.files().attachments()) {
+    facts.add_blobs(file.hash());
+    if (file.rendition().hash().size() == bounds::digest_bytes) facts.add_optional_blobs(file.rendition().hash());
+  }
   for (const std::string& hash : payload.sealed_blobs()) facts.add_blobs(hash);
   if (payload.has_timer()) facts.set_timer_s(payload.timer().seconds());
   if (payload.has_change()) facts.set_change_lasts_ms(payload.lasts_ms());

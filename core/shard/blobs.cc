@@ -36,9 +36,17 @@ std::optional<std::uint32_t> refuse_blobs(const ShardView& view, const Conversat
 void name_blobs(const ShardView& view, const ConversationId& conversation, const log::Send& command,
                 client::Event& event, Effects& effects) {
   if (view.level() < levels::blobs) return;
-  for (const std::string& hash : command.blobs()) {
+  const auto name = [&](const std::string& hash) {
     event.add_blobs(hash);
     effects.namings.push_back({conversation, hash, 1});
+  };
+  std::ranges::for_each(command.blobs(), name);
+  if (view.level() < levels::renditions) return;
+  // Released clients forward a photo without copying its rendition.
+  for (const std::string& hash : command.optional_blobs()) {
+    if (hash.size() != bounds::digest_bytes || view.blob(conversation, hash) == nullptr) continue;
+    CHASQUI_MARK("rendition_named");
+    name(hash);
   }
 }
 

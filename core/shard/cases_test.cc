@@ -903,6 +903,9 @@ class World {
     for (const auto& word : absl::StrSplit(line.option("blobs"), ',', absl::SkipEmpty())) {
       body.add_blobs(blob_hash(std::string(word)));
     }
+    for (const auto& word : absl::StrSplit(line.option("optional"), ',', absl::SkipEmpty())) {
+      body.add_optional_blobs(blob_hash(std::string(word)));
+    }
   }
 
   static std::string describe_about(const client::Event& event) {

@@ -33,6 +33,7 @@ class ReadSet {
     if (has_target && send.about_kind() == client::About::DELETION) add_erasure(*conversation, Seq(send.about_seq()));
     if (send.has_key()) load(record_key(shard_, Table::Requests, send.key().id()));
     for (const std::string& hash : send.blobs()) add_blob(*conversation, hash);
+    for (const std::string& hash : send.optional_blobs()) add_blob(*conversation, hash);
     const state::MemberCounts* counts = nullptr;
     if (conversation->is_group()) {
       counts = add_group(*conversation, user);

@@ -37,6 +37,10 @@ LoggedSend decode_send(const ConversationId& conversation, const log::Send& send
   logged.mentions_everyone = send.mentions_everyone();
   if (send.has_everyone_role()) logged.everyone_role = send.everyone_role();
   logged.blobs.assign(send.blobs().begin(), send.blobs().end());
+  if (client::Payload payload; !logged.blobs.empty() && payload.ParseFromString(send.payload())) {
+    for (const client::Attachment& file : payload.files().attachments())
+      logged.renditions.push_back(file.rendition().hash());
+  }
   if (send.has_recipient()) logged.recipient = {send.recipient().stance(), send.recipient().version()};
   logged.is_trusted = send.recipient().trusted();
   logged.recipient_status = send.recipient().status();

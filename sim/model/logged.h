@@ -42,6 +42,7 @@ struct LoggedSend {
   Seq known = {};                                        // of a group, as the device said
   std::uint64_t lasts_ms = 0;                            // what the change sets, from then on
   std::vector<std::string> blobs = {};                   // hashes of those that it names
+  std::vector<std::string> renditions = {};              // likewise, but they need not be stored
   std::optional<log::SendKey> key = std::nullopt;        // instead of device and number
   std::string text = {};                                 // only of a send with a key
   bool mentions_everyone = false;

@@ -97,6 +97,9 @@ Seq Model::append(const LoggedEntry& entry, const LoggedSend& send) {
     }
   }
   if (level_ >= 3) event.blobs = send.blobs;
+  for (const std::string& hash : send.renditions) {
+    if (level_ >= 18 && blobs_.contains({send.conversation, hash})) event.blobs.push_back(hash);
+  }
   if (!send.conversation.is_group()) event.withheld = is_withheld(conversation, send);
   if (send.timer_s) conversation.timer_s = *send.timer_s;
   event.messages =

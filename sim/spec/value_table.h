@@ -73,6 +73,7 @@ inline constexpr std::pair<std::string_view, std::string_view> value_table[] = {
     {".type", "image/png|video/mp4|audio/ogg|text/plain"},
     {"Attachment.name", "file"},
     {"Attachment.url", "-"},
+    {"Attachment.rendition_url", "-"},
     {".width", "640"},
     {".height", "480"},
     {"LinkPreview.url", "https://page.example"},

@@ -44,8 +44,15 @@ void Transfers::send(Device& device, const Item& item) {
   client::Payload payload;
   std::vector<std::string> files;
   for (std::uint64_t i = 0; i <= below(another(bits, 4), 2); ++i) {
-    files.push_back(absl::StrCat("file ", below(another(bits, 10 + i), contents), " of device ", device.index));
-    payload.mutable_files()->add_attachments()->set_size_bytes(blob_bytes);
+    const auto drawn_file = [&](std::uint64_t salt) {
+      return absl::StrCat("file ", below(another(bits, salt + i), contents), " of device ", device.index);
+    };
+    files.push_back(drawn_file(10));
+    client::Attachment& attachment = *payload.mutable_files()->add_attachments();
+    attachment.set_size_bytes(blob_bytes);
+    // Another message may have brought this rendition to the conversation, or it is missing there.
+    if (chance_ppm(another(bits, 20 + i), 500'000))
+      attachment.mutable_rendition()->set_hash(std::string(view(blake2b_256(drawn_file(30)))));
   }
   const std::size_t seen = below(another(bits, 6), 2 * sent_.size() + 1);
   if (!plan_.is_scenario() && seen < sent_.size() && model().has_part(sent_[seen].first, device.credentials.user)) {

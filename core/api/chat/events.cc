@@ -85,8 +85,12 @@ void describe_content(const ConversationId& conversation, const client::Event& e
     attachment.set_name(file.name());
     if (file.width() != 0) attachment.set_width(file.width());
     if (file.height() != 0) attachment.set_height(file.height());
-    attachment.set_url(
-        absl::StrCat("/v1/files/", conversation.hex(), "/", event.seq(), "/", absl::BytesToHexString(file.hash())));
+    const auto path_of = [&](const std::string& hash) {
+      return absl::StrCat("/v1/files/", conversation.hex(), "/", event.seq(), "/", absl::BytesToHexString(hash));
+    };
+    attachment.set_url(path_of(file.hash()));
+    if (const std::string& small = file.rendition().hash(); std::ranges::count(event.blobs(), small) > 0)
+      attachment.set_rendition_url(path_of(small));
   }
 }
 

@@ -48,8 +48,9 @@ void count_erasable(const peer::ApiRows& page, std::int64_t before_ms, Scan& sca
       scan.skip_to(after_conversation(*key));
     } else if (shard::has_erasable_payload(event) && event.about().kind() <= client::About::REPLY) {
       counts.set_messages(counts.messages() + 1);
-      counts.set_files(counts.files() + static_cast<std::uint64_t>(event.blobs_size()));
       const auto payload = decode<client::Payload>(event.payload());
+      const int files = payload.files().attachments_size() + payload.sealed_blobs_size();
+      counts.set_files(counts.files() + static_cast<std::uint64_t>(files));
       for (const client::Attachment& file : payload.files().attachments())
         counts.set_file_bytes(counts.file_bytes() + file.size_bytes());
     }
