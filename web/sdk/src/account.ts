@@ -98,6 +98,7 @@ export class Account extends Emitter<AccountEvents> {
   readonly core: Core; // internal
   readonly #store: string;
   readonly #holder: Holder;
+  readonly #listening = new AbortController();
   readonly #settings = new SettingsCopy();
   readonly #people: People = new People(
     (user) => this.facts.profile({ id: String(user) }).value,
@@ -167,6 +168,9 @@ export class Account extends Emitter<AccountEvents> {
     this.#serverAheadMs = overview.serverAheadMs ?? 0;
     for (const restore of overview.restores ?? []) this.restores.add(restore);
     this.#take(overview);
+    // An older tab that holds the store cannot check. Its timeouts notice a dead connection later.
+    const check = (): void => void holder.ask('checkConnection', undefined).catch(() => undefined);
+    platform.onNetworkChange?.(check, this.#listening.signal);
   }
 
   /** Creates an account and its first device. */
@@ -280,7 +284,7 @@ export class Account extends Emitter<AccountEvents> {
         );
       return Device.open(await Core.load(await module), platform, store, login, options);
     };
-    const holder = await platform.join(name, hold, prepare !== undefined && !mayJoin);
+    const holder = await platform.join(options, hold, prepare !== undefined && !mayJoin);
     prepare = undefined; // Nor must a tab that has joined another.
     try {
       return await Account.#start(name, await Core.load(await module), holder);
@@ -1002,6 +1006,7 @@ export class Account extends Emitter<AccountEvents> {
   }
   #stop(why: ChasquiError): void {
     this.#connection = { isOnline: false, isSynced: false, trouble: why.message };
+    this.#listening.abort();
     this.#inbox.stop();
     this.#streams.stop();
     this.#calls.stop();

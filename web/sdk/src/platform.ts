@@ -87,6 +87,9 @@ export interface Holder {
   close(): Promise<void>;
 }
 
+// Resolves to true if it has deleted something.
+export type FreeSpace = () => Promise<boolean>;
+
 export interface Platform {
   readonly name: string; // told to the server
   random(bytes: number): Uint8Array;
@@ -94,7 +97,13 @@ export interface Platform {
   module(): Promise<WebAssembly.Module>;
   connect(url: string, listener: SocketListener): Socket;
   // Opens the store and runs `hold` on it, or joins the tab that holds it already. `isFree`: nobody may hold it.
-  join(store: string, hold: (store: Store) => Promise<Holder>, isFree: boolean): Promise<Holder>;
+  join(
+    options: { store: string; freeSpace?: FreeSpace },
+    hold: (store: Store) => Promise<Holder>,
+    isFree: boolean,
+  ): Promise<Holder>;
+  // Calls `listener` whenever a connection may have died unnoticed or become possible, until `signal` aborts.
+  onNetworkChange?(listener: () => void, signal: AbortSignal): void;
   // Only Node.js has file paths. writeFile() creates missing folders, and leaves no partial file.
   readFile?(path: string): Promise<Blob>;
   writeFile?(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;

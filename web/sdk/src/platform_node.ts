@@ -83,7 +83,7 @@ export const platform: Platform = {
   sha256: (text) => Promise.resolve(createHash('sha256').update(text).digest()),
   connect,
   module: () => compileCore(async (from) => WebAssembly.compile(await readFile(from))),
-  join: async (name, hold) => {
+  join: async ({ store: name }, hold) => {
     await loaded;
     const store = await StoreFolder.open(name);
     try {

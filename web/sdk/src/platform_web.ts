@@ -18,6 +18,13 @@ export const platform: Platform = {
       const isTyped = response.headers.get('Content-Type') === 'application/wasm';
       return isTyped ? WebAssembly.compileStreaming(response) : WebAssembly.compile(await response.arrayBuffer());
     }),
-  join: (name, hold, isFree) => Tab.join(name, () => StoreBrowser.open(name), hold, isFree),
+  join: ({ store, freeSpace }, hold, isFree) =>
+    Tab.join(store, () => StoreBrowser.open(store, freeSpace), hold, isFree),
+  // Phones drop the sockets of a hidden page without closing them.
+  onNetworkChange(listener, signal) {
+    for (const type of ['online', 'offline', 'pageshow']) addEventListener(type, listener, { signal });
+    if (typeof document === 'undefined') return; // a worker
+    document.addEventListener('visibilitychange', () => document.hidden || listener(), { signal });
+  },
   forget: (name) => StoreBrowser.forget(name),
 };

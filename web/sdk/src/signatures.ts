@@ -69,6 +69,7 @@ const fileDetails = object(
     height: nullable(measure),
     durationMs: nullable(measure),
     preview: nullable(bytes),
+    rendition: nullable(blob),
   },
 );
 const linkPreview = object(
@@ -89,7 +90,7 @@ const location = object(
   { latitude: number(-90, 90), longitude: number(-180, 180) },
   { accuracyMeters: nullable(measure), name: nullable(string) },
 );
-const storage = { recentFirst: boolean, historyBytesMax: measure };
+const storage = { recentFirst: boolean, historyBytesMax: measure, freeSpace: callback };
 const device = { ...storage, deviceName: nullable(string), skipHistory: boolean };
 const server = nullable(servers);
 const newDevice = { ...device, endsDevice: uint32, reauthenticate: boolean };

@@ -31,6 +31,11 @@ export interface StoreOptions {
    * when the site has used half of its storage quota. Stored messages are never evicted.
    */
   historyBytesMax?: number;
+  /**
+   * In a browser, this is called when a write fails because the site's storage is full. Delete what your page can
+   * download again, and resolve to true to have the write repeated. Otherwise, a failed write can end the account.
+   */
+  freeSpace?: () => Promise<boolean>;
 }
 export interface RegisterOptions extends StoreOptions {
   /**

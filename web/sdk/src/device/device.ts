@@ -143,6 +143,7 @@ export class Device implements Operations, Holder {
       names: this.#names,
       restores: this.#incoming.restores,
       login: () => this.#login,
+      isOnline: () => this.#isOnline,
       tell: (news) => {
         this.#tell(news);
       },
@@ -758,6 +759,10 @@ export class Device implements Operations, Holder {
   async bring({ conversation, file }: { conversation: string; file: Blob }): Promise<Uint8Array> {
     await this.#online();
     return this.#outgoing.bringAlone(conversation, file);
+  }
+  checkConnection(): Promise<void> {
+    this.#transport.tell({ case: 'checkConnection', value: {} });
+    return Promise.resolve();
   }
   // Resolves once the server has said so: the device is out for good.
   async logOut(): Promise<void> {

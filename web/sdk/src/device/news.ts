@@ -286,6 +286,7 @@ export interface Attached {
   height: number;
   durationMs: number;
   preview: Uint8Array;
+  rendition?: Blob | undefined;
 }
 
 /** A device that is logged in to the account, or an unused device link. */
@@ -390,5 +391,6 @@ export interface Operations {
     direct?: boolean;
     failedUrl?: string | undefined;
   }): Promise<string>;
+  checkConnection(): Promise<void>;
   logOut(): Promise<void>;
 }

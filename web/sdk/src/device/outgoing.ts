@@ -22,12 +22,13 @@ import type { Attached, News, Operations, Original, Place, Sent, StoredRefusal }
 import { sourceOf, type FileSource, type Login, type Store } from '../platform.js';
 import { detachFromLost, type RestoreLog } from '../restore/restore_log.js';
 import type { Transport } from './transport.js';
+import { copyReference, parseReference, storedFiles, storedReference, type Reference } from '../files/references.js';
+import { UnreachableError } from '../net/ask.js';
 import { Uploads, type Progress } from '../files/uploads.js';
 import { within } from '../base/within.js';
 
-const namesWaitMs = 2_000; // for people who are mentioned by a handle that is not known here
+const offlineNamesWaitMs = 2_000; // The message is not stored before its `mentions` option is resolved.
 const saidMax = 1_000;
-const copied = 'copy '; // a reference of a file that a message elsewhere names: then CONVERSATION/SEQ/HASH
 
 type Message = Parameters<Operations['send']>[0];
 
@@ -44,9 +45,17 @@ export function keyOf(place: Place): string {
 function copiesOf({ content }: Payload, { conversation, seq }: Original): string[] {
   if (content.case !== 'files') return [];
   return content.value.attachments.map((attachment) => {
-    const reference = `${copied}${conversation}/${String(seq)}/${toHex(attachment.hash)}`;
+    const reference = copyReference(conversation, seq, toHex(attachment.hash));
     attachment.hash = new Uint8Array();
     return reference;
+  });
+}
+
+// A rendition never fails its message. Only a lost connection makes the message wait for it.
+async function dropRenditionUnless(transfer: Promise<unknown>, attachment: Attachment): Promise<void> {
+  await transfer.catch((error: unknown) => {
+    if (error instanceof UnreachableError) throw error;
+    attachment.rendition = undefined;
   });
 }
 
@@ -57,6 +66,7 @@ export interface Owner {
   names: Names;
   restores: RestoreLog;
   login: () => Login;
+  isOnline: () => boolean;
   tell: (news: News) => void;
   history: Operations['history'];
   refuse: (refusal: Omit<StoredRefusal, 'timeMs'>) => void;
@@ -174,33 +184,38 @@ export class Outgoing {
     this.#owner.transport.remember({ key, ...place });
   }
   async #mentioned(handles: string[]): Promise<bigint[]> {
-    const { names } = this.#owner;
-    const users = handles.map((handle) =>
-      within(
-        namesWaitMs,
-        names.user(handle).catch(() => undefined),
-      ),
-    );
+    const { names, isOnline } = this.#owner;
+    const users = handles.map(async (handle) => {
+      const lookup = Promise.allSettled([names.user(handle)]);
+      for (;;) {
+        const [result] = (await within(offlineNamesWaitMs, lookup)) ?? [];
+        if (result || !isOnline()) return result?.status === 'fulfilled' ? result.value : undefined;
+      }
+    });
     return [...new Set((await Promise.all(users)).filter((user) => user !== undefined))];
   }
   // Adds each file to `references` as soon as it is stored, so that the caller can delete it after a failure.
   async #attach(payload: Payload, files: Attached[], references: string[]): Promise<void> {
     const { store } = this.#owner;
     const attachments: Attachment[] = [];
-    for (const { file, ...details } of files) {
+    for (const { file, rendition, ...details } of files) {
       const reference = await store.keepFile(file);
-      references.push(reference);
+      const small = rendition?.size ? await store.keepFile(rendition).catch(() => undefined) : undefined;
+      references.push(storedReference(reference, small));
       const source = await store.openFile(reference);
       await source.close();
-      attachments.push(create(AttachmentSchema, { ...details, sizeBytes: BigInt(source.sizeBytes) }));
+      const described = rendition &&
+        small && { rendition: { sizeBytes: BigInt(rendition.size), type: rendition.type } };
+      attachments.push(create(AttachmentSchema, { ...details, ...described, sizeBytes: BigInt(source.sizeBytes) }));
     }
     const caption = payload.content.case === 'text' ? payload.content.value : '';
     payload.content = { case: 'files', value: create(FilesSchema, { attachments, caption }) };
   }
   // A file that cannot be deleted now is deleted by load() in the next run.
   async #deleteFiles(references: string[]): Promise<void> {
-    if (references.length === 0) return;
-    await this.#owner.store.forgetFiles((reference) => !references.includes(reference)).catch(() => undefined);
+    const files = storedFiles(references);
+    if (files.length === 0) return;
+    await this.#owner.store.forgetFiles((reference) => !files.includes(reference)).catch(() => undefined);
   }
 
   // Mirrors what the core does to its queued messages after a restore.
@@ -261,7 +276,7 @@ export class Outgoing {
     return sent && fromBinary(PayloadSchema, sent.payload);
   }
   #references(): Set<string> {
-    return new Set([...this.#sending.values()].flatMap(({ references }) => references));
+    return new Set([...this.#sending.values()].flatMap(({ references }) => storedFiles(references)));
   }
 
   // ------------------------------------------------------------------------------------------------------------- files
@@ -287,12 +302,11 @@ export class Outgoing {
     };
     try {
       const attachment = file.attachment ?? create(AttachmentSchema);
-      const isCopy = file.reference.startsWith(copied);
-      end({
-        attachment: await (isCopy
-          ? this.#copy(file, attachment, signal)
-          : this.#upload(file, attachment, progress, signal)),
-      });
+      const reference = parseReference(file.reference);
+      await (reference.kind === 'copy'
+        ? this.#copy(file, reference, attachment, signal)
+        : this.#upload(file, reference, attachment, progress, signal));
+      end({ attachment });
     } catch (thrown) {
       const error = asError(thrown);
       // If the login has ended, this aborts `signal`, and the upload resumes after the next login.
@@ -315,19 +329,30 @@ export class Outgoing {
     if (payload.content.case === 'files') payload.content.value.attachments[index] = attachment;
     sent.payload = toBinary(PayloadSchema, payload);
   }
+  // This and #copy() complete `attachment`.
   async #upload(
-    { reference, conversation }: FileWanted,
+    { conversation }: FileWanted,
+    { file, rendition }: Extract<Reference, { kind: 'stored' }>,
     attachment: Attachment,
     progress: Progress,
     signal: AbortSignal,
-  ): Promise<Attachment> {
-    const source = await this.#owner.store.openFile(reference);
-    try {
-      const hash = await this.#bringBytes(conversation, source, progress, signal);
-      return Object.assign(attachment, { hash, sizeBytes: BigInt(source.sizeBytes) });
-    } finally {
-      await source.close();
-    }
+  ): Promise<void> {
+    const upload = async (reference: string, onProgress: Progress): Promise<Pick<Attachment, 'hash' | 'sizeBytes'>> => {
+      const source = await this.#owner.store.openFile(reference);
+      try {
+        const hash = await this.#bringBytes(conversation, source, onProgress, signal);
+        return { hash, sizeBytes: BigInt(source.sizeBytes) };
+      } finally {
+        await source.close();
+      }
+    };
+    Object.assign(attachment, await upload(file, progress));
+    const small = attachment.rendition;
+    if (!small || rendition === undefined) return;
+    await dropRenditionUnless(
+      upload(rendition, () => undefined).then((uploaded) => Object.assign(small, uploaded)),
+      attachment,
+    );
   }
   #bringBytes(
     conversation: Uint8Array,
@@ -340,15 +365,18 @@ export class Outgoing {
   }
   // Who has sent the original in this life does not know yet by what its files are found.
   async #copy(
-    { reference, conversation, place }: FileWanted,
+    { conversation, place }: FileWanted,
+    { conversation: from, seq, hash: known }: Extract<Reference, { kind: 'copy' }>,
     attachment: Attachment,
     signal: AbortSignal,
-  ): Promise<Attachment> {
+  ): Promise<void> {
     const { transport, login } = this.#owner;
-    const [from = '', seq = '', known = ''] = reference.slice(copied.length).split('/');
-    const hash = known || toHex(await this.#hashOf(from, Number(seq), place));
-    await this.#uploads.copy(transport.servers.http, login(), conversation, `${from}/${seq}/${hash}`, signal);
-    return Object.assign(attachment, { hash: fromHex(hash) });
+    const copy = (hash: Uint8Array): Promise<void> =>
+      this.#uploads.copy(transport.servers.http, login(), conversation, `${from}/${seq}/${toHex(hash)}`, signal);
+    const hash = (known && fromHex(known)) || (await this.#hashOf(from, Number(seq), place));
+    await copy(hash);
+    attachment.hash = hash;
+    if (attachment.rendition) await dropRenditionUnless(copy(attachment.rendition.hash), attachment);
   }
 
   async #hashOf(conversation: string, seq: number, place: number): Promise<Uint8Array> {

@@ -14,6 +14,11 @@ export interface FileDetails {
   durationMs?: number;
   /** A thumbnail. The thumbnails of one message may total 32 KiB. */
   preview?: Uint8Array;
+  /**
+   * A smaller version of a photo, which clients show in the chat instead of downloading the original. It does not count
+   * as a file. If the server refuses it, the message is sent without it.
+   */
+  rendition?: Blob | undefined;
 }
 /**
  * An attachment. The SDK keeps a copy of a `File`, `Blob` or `Uint8Array` in its store until the message is accepted. A
@@ -68,5 +73,6 @@ export function attach(given: FileToSend): Attached {
     height: Math.round(details.height ?? 0),
     durationMs: Math.round(details.durationMs ?? 0),
     preview: details.preview ?? new Uint8Array(),
+    rendition: details.rendition ?? undefined,
   };
 }

@@ -1,10 +1,12 @@
 // A file of a message: what its sender says of it, and its bytes when somebody wants them.
+import { create } from '@bufbuild/protobuf';
+
 import { toHex } from '../base/bytes.js';
 import { guard } from '../base/checks.js';
 import type { Core } from '../device/core.js';
 import { download, isDirect } from './download.js';
 import { ChasquiError } from '../base/error.js';
-import type { Attachment } from '../gen/proto/client_pb.js';
+import { AttachmentSchema, type Attachment } from '../gen/proto/client_pb.js';
 import { Backoff, transferRetryMs } from '../net/retry.js';
 import { fileMethods } from '../signatures.js';
 
@@ -27,6 +29,11 @@ export class SharedFile {
   readonly durationMs: number;
   /** A thumbnail, which is empty if there is none. */
   readonly preview: Uint8Array;
+  /**
+   * A smaller version of a photo, if its sender has made one. The server may lack it, for example after an older client
+   * has forwarded the message. Use the original if its download fails with `NOT_FOUND`.
+   */
+  readonly rendition: SharedFile | undefined;
   readonly #hash: Uint8Array;
   readonly #links: FileLinks;
   #distrustsStore = false; // It has delivered other bytes, perhaps from a cache.
@@ -39,6 +46,9 @@ export class SharedFile {
     this.height = from.height;
     this.durationMs = from.durationMs;
     this.preview = from.preview;
+    const { hash, sizeBytes, type } = from.rendition ?? {};
+    this.rendition =
+      from.rendition && new SharedFile(create(AttachmentSchema, { name: from.name, hash, sizeBytes, type }), links);
     this.#hash = from.hash;
     this.#links = links;
   }

@@ -26,7 +26,8 @@ export async function stripFiles(files: Attached[]): Promise<Attached[]> {
       const thumbnail = await clean(new Blob([preview.slice()]), `the thumbnail of ${name}`);
       preview = new Uint8Array(await thumbnail.arrayBuffer());
     }
-    stripped.push({ ...attached, file: await clean(data, name), preview });
+    const rendition = attached.rendition && (await clean(attached.rendition, `the rendition of ${name}`));
+    stripped.push({ ...attached, file: await clean(data, name), preview, rendition });
   }
   return stripped;
 }

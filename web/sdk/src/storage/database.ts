@@ -1,7 +1,9 @@
 // An IndexedDB database that survives the loss of its connection, which WebKit drops in background pages.
 import { asError, ChasquiError, closedError } from '../base/error.js';
+import type { FreeSpace } from '../platform.js';
 
 const retryDelaysMs = [0, 100, 500, 2_000];
+const evictionsMax = 8; // per transaction
 
 // What IndexedDB answers, as a promise.
 export function result<Value>(request: IDBRequest<Value>): Promise<Value> {
@@ -19,12 +21,19 @@ export class Database {
   readonly #name: string;
   readonly #version: number;
   readonly #upgrade: (database: IDBDatabase, oldVersion: number) => void;
+  readonly #freeSpace: FreeSpace | undefined;
   #connection: Promise<IDBDatabase> | undefined;
   #wasOpen = false;
   #closed: ChasquiError | undefined;
 
   // The first transaction opens the database, and creates or upgrades it if necessary.
-  constructor(name: string, version: number, upgrade: (database: IDBDatabase, oldVersion: number) => void) {
+  constructor(
+    name: string,
+    version: number,
+    upgrade: (database: IDBDatabase, oldVersion: number) => void,
+    freeSpace?: FreeSpace,
+  ) {
+    this.#freeSpace = freeSpace;
     this.#name = name;
     this.#version = version;
     this.#upgrade = upgrade;
@@ -33,20 +42,22 @@ export class Database {
   // Runs `body` in a transaction, and resolves once that is on disk. `body` may await only its own requests.
   //
   // A failed transaction is retried on a new connection, so `body` must be idempotent. There is no retry if the
-  // storage is full (RESOURCE_EXHAUSTED), the database was deleted (DATA_LOSS), or `body` throws a ChasquiError.
+  // storage stays full (RESOURCE_EXHAUSTED), the database was deleted (DATA_LOSS), or `body` throws a ChasquiError.
   async run<Value>(
     stores: string[],
     mode: IDBTransactionMode,
     body: (transaction: IDBTransaction) => Promise<Value>,
     retriesMax = retryDelaysMs.length,
   ): Promise<Value> {
-    for (let retries = 0; ; retries++) {
+    for (let retries = 0, evictions = 0; ;) {
       if (this.#closed) throw this.#closed;
       const connection = (this.#connection ??= this.#connect());
       try {
         return await commit((await connection).transaction(stores, mode, { durability: 'strict' }), body);
       } catch (thrown) {
         const error = asError(thrown);
+        const mayFreeSpace = error.code === 'RESOURCE_EXHAUSTED' && evictions++ < evictionsMax;
+        if (mayFreeSpace && (await this.#freeSpace?.().catch(() => false))) continue;
         if (error.code !== 'INTERNAL') throw error;
         if (this.#connection === connection) this.#disconnect();
         if (retries === retriesMax) {
@@ -54,7 +65,7 @@ export class Database {
           throw new ChasquiError('UNAVAILABLE', message).during('storage');
         }
       }
-      await new Promise((resolve) => setTimeout(resolve, retryDelaysMs[retries]));
+      await new Promise((resolve) => setTimeout(resolve, retryDelaysMs[retries++]));
     }
   }
 

@@ -7,7 +7,7 @@ import { BrowserArchive, createArchive } from './browser_archive.js';
 import { alone } from '../base/bytes.js';
 import { Database, result } from './database.js';
 import { asError, ChasquiError } from '../base/error.js';
-import { sourceOf, type FileSource, type Login, type Said, type Store } from '../platform.js';
+import { sourceOf, type FileSource, type FreeSpace, type Login, type Said, type Store } from '../platform.js';
 import { claimIndex } from '../search/search_index.js';
 
 const prefix = 'chasqui/';
@@ -65,8 +65,8 @@ export class StoreBrowser implements Store {
     this.#lastKey = lastKey;
   }
 
-  static async open(name: string): Promise<StoreBrowser> {
-    const database = new Database(prefix + name, 2, upgrade);
+  static async open(name: string, freeSpace?: FreeSpace): Promise<StoreBrowser> {
+    const database = new Database(prefix + name, 2, upgrade, freeSpace);
     try {
       const store = await database.run(['journal', 'said', 'notes'], 'readwrite', async (transaction) => {
         const notes = transaction.objectStore('notes');
