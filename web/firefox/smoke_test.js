@@ -83,7 +83,7 @@ for (const resistsFingerprinting of [false, true]) {
 
     test('a_photo_is_rotated_only_on_a_readable_canvas', async () => {
       await choose('main', 'turned.jpg', cameraPhoto('jpg', 320, 200));
-      for (const label of ['Enlarge', 'Crop and rotate', 'Rotate left', 'Rotate left']) await press(label);
+      for (const label of ['Enlarge', 'Edit photo', 'Rotate left', 'Rotate left']) await press(label);
       await expect('.crop-area', (area) => area.clientHeight > area.clientWidth);
       await page.locator('.photo-editor .main').click();
       if (resistsFingerprinting) {

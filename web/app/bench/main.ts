@@ -5,6 +5,7 @@
 //   read     searching, jumping to a date, the gallery and clearing in that conversation
 //   return   until a device that was away shows what is new in 10 of its 5,000 conversations
 //   old      the first login of an account with 300 chats, and 50,000 or 500,000 messages (old_account.ts)
+//   photos   what a phone transfers for a chat and a gallery of photos (photos.ts)
 //   call     from answering a call to the first audio, against a bare pair of peer connections
 //
 // Prints what it found beside what must hold, and ends with 1 if something does not.
@@ -18,6 +19,7 @@ import { password, Server } from '../../sdk/tests/server.js';
 import { firstVisit, laptop, openBrowser, Visitor, type FirstVisit } from '../tests/people.js';
 import { measureCall } from './call.js';
 import { measureOldAccount } from './old_account.js';
+import { measurePhotos } from './photos.js';
 import { Writer } from './writer.js';
 
 const messages = 100_000;
@@ -342,6 +344,14 @@ async function measureOldAccounts(): Promise<void> {
   }
 }
 
+async function reportPhotos(browser: Browser, server: Server): Promise<void> {
+  const { photoBytes, chatBytes, galleryBytes } = await measurePhotos(browser, server);
+  const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(2)} MB`;
+  say('mean size of the photos', megabytes(photoBytes));
+  say('opening a chat of 40 photos', megabytes(chatBytes), 'under 1 MB', chatBytes < 1e6);
+  say('scrolling through a gallery of 240 photos', megabytes(galleryBytes), 'under 15 MB', galleryBytes < 15e6);
+}
+
 async function main(): Promise<void> {
   console.log(`${String(cpus().length)} x ${cpus()[0]?.model ?? '?'}, load ${loadavg()[0]?.toFixed(1) ?? '?'}`);
   const server = await Server.start({ 'limits.profile': 'bench' });
@@ -350,6 +360,7 @@ async function main(): Promise<void> {
     if (isWanted('start')) await measureStart(browser, server);
     if (isWanted('scroll') || isWanted('read')) await measureConversation(browser, server);
     if (isWanted('scroll') || isWanted('return')) await measureList(browser, server);
+    if (isWanted('photos')) await reportPhotos(browser, server);
   } finally {
     await browser.close();
     await server.stop();

@@ -9,11 +9,13 @@ import { loadServerSettings } from './login/server_settings.js';
 import { openSession } from './session_lifecycle.js';
 import { findShare } from './share/pending.js';
 import { applyTheme } from './theme.js';
+import { followVisualViewport } from './viewport.js';
 import { App } from './views/app.js';
 import './style/all.css';
 
 applyTheme();
 ignoreInputMethodKeys();
+followVisualViewport();
 void loadServerSettings();
 void speak().then(() => {
   takeIdentityReturn();

@@ -64,12 +64,11 @@ export async function showNotification(subject: Subject, alerts: boolean): Promi
     setTimeout(() => updateNotification(message), ringsForMs(message) + 1_000);
   const call = isRinging &&
     showsPreviews.peek() && { actions: callActions(labelsIn(language.peek())), requireInteraction: true };
-  if (alerts || (previous && (seqOf(previous) === seq || isRequestCall)))
-    await display(
-      await navigator.serviceWorker.ready,
-      { ...describe(subject), ...call, tag, seq, timeMs, alerts },
-      visible,
-    );
+  const content = describe(subject);
+  // Replacing a notification with a silent one can cut its sound short.
+  const isChanged = previous?.title !== content.title || previous.body !== content.body || seqOf(previous) !== seq;
+  if (alerts || (previous && isChanged && (seqOf(previous) === seq || isRequestCall)))
+    await display(await navigator.serviceWorker.ready, { ...content, ...call, tag, seq, timeMs, alerts }, visible);
 }
 
 // WebKit shows every push, and cannot replace a notification that the page has just shown for the same message.

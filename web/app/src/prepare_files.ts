@@ -1,5 +1,5 @@
-// Prepares every file that the user sends: removes location metadata, shrinks large photos, and adds dimensions,
-// duration and a thumbnail.
+// Prepares every file that the user sends: removes location metadata, shrinks large photos, converts HEIC, and adds
+// dimensions, duration, a thumbnail and a rendition.
 import type { FileDetails } from '@chasqui/client';
 
 import { loadClient } from './client.js';
@@ -13,9 +13,11 @@ import {
   supportsWideGamut,
   thumbnailOf,
   toJpeg,
+  type Frame,
 } from './media/canvas.js';
-import { kindOf } from './media/kinds.js';
+import { isHeic, kindOf } from './media/kinds.js';
 import { probe, seek } from './media/probe.js';
+import { renditionOf } from './media/rendition.js';
 import { serialRunner } from './media/serial.js';
 import { mediaTexts } from './media/texts.js';
 import { size } from './times.js';
@@ -56,11 +58,11 @@ export function prepare(file: File, { isFullSize = false } = {}): Promise<Prepar
 // Returns the `files` option of send(), with the best thumbnails that fit into one message.
 export function attachmentsOf(files: PreparedFile[]): (FileDetails & { data: Blob })[] {
   let freeBytes = files.reduce((free, { preview }) => free - (preview?.length ?? 0), messagePreviewBytesMax);
-  return files.map(({ data, name, type, width, height, durationMs, preview, largePreview = preview }) => {
+  return files.map(({ data, name, type, width, height, durationMs, rendition, preview, largePreview = preview }) => {
     const extraBytes = (largePreview?.length ?? 0) - (preview?.length ?? 0);
     const fits = extraBytes <= freeBytes;
     if (fits) freeBytes -= extraBytes;
-    return { data, name, type, width, height, durationMs, preview: fits ? largePreview : preview };
+    return { data, name, type, width, height, durationMs, rendition, preview: fits ? largePreview : preview };
   });
 }
 
@@ -79,7 +81,13 @@ export async function prepareFace(file: Blob, bytesMax: number): Promise<Blob> {
 async function prepareOnce(file: File, isFullSize: boolean): Promise<PreparedFile> {
   const cleaned = await clean(file);
   const details = await describe(cleaned, isFullSize).catch(() => undefined); // A thumbnail is optional.
-  return { ...cleaned, type: cleaned.type || undefined, name: file.name || 'file', ...details };
+  const name = file.name || 'file';
+  const isConverted = details?.type !== undefined && details.type !== cleaned.type;
+  return { ...cleaned, type: cleaned.type || undefined, name: isConverted ? jpegName(name) : name, ...details };
+}
+
+export function jpegName(name: string): string {
+  return `${name.replace(/\.\w+$/, '')}.jpg`;
 }
 
 async function clean(file: Blob): Promise<Cleaned> {
@@ -95,31 +103,42 @@ async function clean(file: Blob): Promise<Cleaned> {
 }
 
 async function describe(file: Cleaned, isFullSize: boolean): Promise<Partial<PreparedFile> | undefined> {
-  const kind = kindOf(file);
+  const kind = isHeic(file) ? 'image' : kindOf(file);
   if (kind === 'file') return undefined;
   return kind === 'image' ? describeImage(file, isFullSize) : probe(file.data, describeRecording);
 }
 
-async function describeImage(
-  { data, type, mayRevealLocation }: Cleaned,
-  isFullSize: boolean,
-): Promise<Partial<PreparedFile>> {
-  const frame = await decodeImage(data);
+async function describeImage(file: Cleaned, isFullSize: boolean): Promise<Partial<PreparedFile>> {
+  const frame = await decodeImage(file.data);
   if (!frame) return {};
   const { width, height } = frame;
   if (!isCanvasReadable()) return { width, height };
   const preview = await thumbnailOf(frame, 40, smallPreviewBytesMax);
-  if (type !== 'image/jpeg') return { width, height, preview };
+  const colorSpace = await colorSpaceOf(file.data);
+  const redrawn = redraw(file, frame, isFullSize, colorSpace);
+  const { data, type } = redrawn ?? file;
+  const rendition = await renditionOf(frame, data, type, colorSpace).catch(() => undefined);
+  return { width, height, preview, rendition, ...redrawn };
+}
+
+// Returns the photo as a new JPEG, or undefined if it is sent as it is.
+function redraw(
+  file: Cleaned,
+  frame: Frame,
+  isFullSize: boolean,
+  colorSpace: PredefinedColorSpace,
+): (Cleaned & { width: number; height: number }) | undefined {
+  if (file.type !== 'image/jpeg' && !isHeic(file)) return undefined;
+  const { width, height } = frame;
   const usualScale = Math.max(photoSideMax / Math.max(width, height), shortSideMin / Math.min(width, height));
   const scale = isFullSize ? 1 : Math.min(1, usualScale);
-  const colorSpace = await colorSpaceOf(data);
-  const isTooLarge = !isFullSize && (scale < 1 || data.size > photoBytesMax);
+  const isTooLarge = !isFullSize && (scale < 1 || file.data.size > photoBytesMax);
   const canRedrawFaithfully = scale <= canvasScale(frame) && (colorSpace === 'srgb' || supportsWideGamut());
   // Redrawing also removes the metadata that clean() could not, which matters more than size and colour.
-  if (!mayRevealLocation && !(isTooLarge && canRedrawFaithfully)) return { width, height, preview };
+  if (!file.mayRevealLocation && !isHeic(file) && !(isTooLarge && canRedrawFaithfully)) return undefined;
   const dimensions = scaled(frame, Math.min(scale, canvasScale(frame)));
-  const redrawn = toJpeg(frame, dimensions, photoQuality, colorSpace);
-  return { ...dimensions, preview, data: redrawn, mayRevealLocation: false };
+  const data = toJpeg(frame, dimensions, photoQuality, colorSpace);
+  return { ...dimensions, data, type: 'image/jpeg', mayRevealLocation: false };
 }
 
 async function describeRecording(player: HTMLVideoElement): Promise<Partial<PreparedFile>> {

@@ -169,6 +169,7 @@ export class Timeline {
   }
 
   followSent(): void {
+    this.read.divider.value = 0; // The user has answered the new messages.
     if (this.hasNewer.value || this.isLoading.value) {
       inBackground(this.goTo('end')); // the message is sent even if the history fails to load
     } else {

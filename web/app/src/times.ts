@@ -65,6 +65,7 @@ export function duration(ms: number): string {
   return `${String(Math.floor(seconds / 60))}:${String(seconds % 60).padStart(2, '0')}`;
 }
 export function size(bytes: number): string {
-  const [value, unit] = bytes < 1e6 ? [Math.max(1, Math.round(bytes / 1e3)), 'kilobyte'] : [bytes / 1e6, 'megabyte'];
+  const [value, unit] =
+    bytes < 1e6 ? [Math.max(Math.sign(bytes), Math.round(bytes / 1e3)), 'kilobyte'] : [bytes / 1e6, 'megabyte'];
   return new Intl.NumberFormat(region.value, { style: 'unit', unit, maximumFractionDigits: 1 }).format(value);
 }

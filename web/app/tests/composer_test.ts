@@ -22,7 +22,8 @@ test('a_draft_keeps_its_reply_file_and_edit_across_a_reload', async () => {
   const { replyTo, files } = await scene.betoGets('here it is');
   assert.equal(replyTo, asked.number);
   assert.equal(new TextDecoder().decode(await files[0]?.bytes()), 'twelve chairs');
-  await until(async () => !(await scene.stores('twelve chairs')));
+  // The sent file moves from the drafts to the cache.
+  await until(() => page.evaluate(async () => (await (await caches.open('draft files')).keys()).length === 0));
 });
 
 test('a_reply_begun_during_an_edit_asks_and_leaves_the_message_alone', async () => {
@@ -77,10 +78,10 @@ test('another_tab_shares_the_draft_and_sends_in_order_what_a_closed_tab_left', a
   const field = tab.getByRole('textbox', { name: 'Message' });
   await field.fill('first');
   await until(async () => (await ana.field.inputValue()) === 'first');
+  await tab.evaluate(() => void (Cache.prototype.matchAll = () => new Promise(() => undefined)));
   await scene.attach('slow.txt', 'slow content');
   await until(() => scene.stores('slow content'));
   await tab.getByText('slow.txt').waitFor();
-  await tab.evaluate(() => void (Cache.prototype.matchAll = () => new Promise(() => undefined)));
   await field.press('Enter');
   await field.fill('second, @beto');
   await field.press('Enter');

@@ -38,6 +38,12 @@ export function photo(size = '480x320', hue = 0): Buffer {
   return ffmpeg('jpg', landscape(size, hue), '-frames:v 1 -q:v 3');
 }
 
+// A photo of about 0.5 MB. It keeps its detail when it is scaled down, so its rendition is as large as any.
+export function detailedPhoto(seed: number): Buffer {
+  const blots = `color=gray:s=280x210,noise=all_seed=${seed}:alls=100,scale=2000:1500,hue=h=${seed * 40}`;
+  return ffmpeg('jpg', blots, '-frames:v 1 -q:v 7');
+}
+
 // The video records `location`. It is padded to `kilobitsPerS`.
 export function video(extension: 'mp4' | 'mov', seconds: number, kilobitsPerS = 300): Buffer {
   const rate = `-b:v ${kilobitsPerS}k -maxrate ${kilobitsPerS}k -bufsize ${kilobitsPerS}k -x264-params filler=1`;

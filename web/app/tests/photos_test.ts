@@ -4,7 +4,16 @@ import { test } from 'node:test';
 
 import type { SharedFile } from '@chasqui/client';
 
-import { cameraPhoto, cornerColours, location, photo, pixelsOf, screenshot, video } from './media_files.js';
+import {
+  cameraPhoto,
+  cornerColours,
+  detailedPhoto,
+  location,
+  photo,
+  pixelsOf,
+  screenshot,
+  video,
+} from './media_files.js';
 import { until } from './people.js';
 import { ana, page, scene } from './scene_fixture.js';
 import { checkScreens } from './screens.js';
@@ -27,7 +36,7 @@ async function send(): Promise<SharedFile> {
 }
 async function openEditor(): Promise<void> {
   if (await page.locator('.review').isHidden()) await page.locator('.tray-preview').first().click();
-  await page.locator('.is-crop').click();
+  await page.locator('.review .is-crop').click();
   await page.locator('.crop-area').waitFor();
 }
 async function pressOn(edge: string, key: string, times = 1): Promise<void> {
@@ -60,6 +69,29 @@ test('nothing_that_was_cropped_away_leaves_even_after_a_reload', async () => {
     assert(!image.includes(location));
   }
   await storedFiles(0);
+});
+
+test('a_blurred_area_turns_with_the_photo_and_is_in_no_version_that_leaves', async () => {
+  await attach(detailedPhoto(1));
+  await openEditor();
+  await ana.click('Blur an area');
+  await pressOn('left', 'Home');
+  await pressOn('top', 'Home');
+  await ana.click('Rotate left');
+  await ana.click('Done');
+  await page.reload();
+  const file = await send();
+  assert.equal(sizeOf(file), '1500x2000');
+  for (const version of [file, file.rendition ?? assert.fail()]) {
+    const pixels = pixelsOf(await version.bytes());
+    const width = Math.round(Math.sqrt((pixels.length / 3) * 0.75));
+    // The mean difference between neighbours, in the left half of the row at that share of the height.
+    const detail = (share: number): number => {
+      const row = pixels.subarray(Math.floor((pixels.length / 3 / width) * share) * width * 3).subarray(0, width * 1.5);
+      return row.reduce((sum, value, i) => sum + Math.abs(value - (row[i + 3] ?? value)), 0) / row.length;
+    };
+    assert.ok(detail(0.72) < detail(0.1) / 10, `${String(detail(0.72))} against ${String(detail(0.1))}`);
+  }
 });
 
 test('a_rotated_png_stays_a_png', async () => {
@@ -177,6 +209,7 @@ test('the_editor_is_accessible', async () => {
     await pressOn('bottom', 'Shift+ArrowUp');
     await pressOn('left', 'Shift+ArrowRight', 2);
     assert.deepEqual(await selection(), [20, 0, 100, 90]);
+    await page.locator('.media-button.is-blur').click();
     await check('photo_editor', '.photo-editor');
     await page.keyboard.press('Escape');
     await check('photo_review', '.review');

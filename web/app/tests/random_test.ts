@@ -1,12 +1,12 @@
-// Drives the page with seeded random actions, and checks it after each step. The steps are divided between chat rounds
-// (random/chat_round.ts) and media rounds (random/media/round.ts), unless CHASQUI_ROUNDS names one kind.
+// Drives the page with seeded random actions, and checks it after each step. The steps are divided between chat and phone
+// rounds (random/chat_round.ts) and media rounds (random/media/round.ts), unless CHASQUI_ROUNDS names one kind.
 //
 // CHASQUI_STEPS and CHASQUI_SEED choose the run. A long run consists of rounds with a new server and consecutive seeds,
 // so a failure can be repeated on its own. A seed fixes the actions, but not their timing.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 
-import { chatRound } from './random/chat_round.js';
+import { chatRound, phoneRound } from './random/chat_round.js';
 import { mediaRound } from './random/media/round.js';
 import { count, spentMs, tally } from './random/model.js';
 
@@ -19,12 +19,14 @@ function setting(name: string, fallback: number, min: number): number {
   return value;
 }
 
-const steps = setting('CHASQUI_STEPS', 160, 1);
+const steps = setting('CHASQUI_STEPS', 240, 1);
 const firstSeed = setting('CHASQUI_SEED', 1, 0);
 const roundSteps = 250;
 const wanted = process.env['CHASQUI_ROUNDS'];
-const kinds = Object.entries({ chat: chatRound, media: mediaRound }).filter(([kind]) => !wanted || kind === wanted);
-assert.ok(kinds.length > 0, `CHASQUI_ROUNDS is "${wanted ?? ''}": set it to "chat" or "media"`);
+const kinds = Object.entries({ chat: chatRound, phone: phoneRound, media: mediaRound }).filter(
+  ([kind]) => !wanted || kind === wanted,
+);
+assert.ok(kinds.length > 0, `CHASQUI_ROUNDS is "${wanted ?? ''}": set it to "chat", "phone" or "media"`);
 const stepsPerKind = Math.ceil(steps / kinds.length);
 
 after(() => {

@@ -55,7 +55,7 @@ test('offline_it_says_what_it_lacks_and_leaves_that_unread', async () => {
   await page.getByText('Older messages will appear when you are online.').waitFor();
   await visitor.isAccessible('a chat that ends at a gap');
   await visitor.picture('offline_gap');
-  await visitor.openSettings('devices');
+  await visitor.openSettings('storage');
   await page.getByText(/This browser has all messages since/).waitFor();
   await visitor.picture('stored_history');
 

@@ -49,7 +49,7 @@ for (const format of formats) {
       // This message is still held, so withdrawing it leaves no event in the history below.
       await ana.choose('withdrawn after the upgrade', 'Don’t send');
       await ana.confirm('Don’t send');
-      await ana.page.getByText('The message was not sent.').waitFor();
+      await ana.page.getByText('Message discarded.').waitFor();
     }
     // Before format 16, the database has no search index.
     await ana.page.getByRole('searchbox').fill('the bea');

@@ -184,13 +184,15 @@ test('a_chat_returns_to_its_place_and_leaves_new_messages_unread', async () => {
   await scene.open('Choir');
   await scene.direct.send('news').until('delivered');
   await scene.open('beto');
-  await eventually(async () => assert.equal(await topOf(scene.bubble('line 25')), top));
+  // Rows have fractional heights, but browsers scroll by whole pixels.
+  const isInPlace = async (): Promise<boolean> => Math.abs((await topOf(scene.bubble('line 25'))) - top) <= 1;
+  await until(isInPlace);
   await page.getByRole('button', { name: 'Jump to first unread' }).waitFor();
   await scene.row('1 unread').waitFor();
 
   await page.locator('.chat .chat-menu-button').press('Tab');
   await hasFocus(page.locator('.bubble'));
-  assert.equal(await topOf(scene.bubble('line 25')), top, 'Tab does not scroll');
+  assert.ok(await isInPlace(), 'Tab does not scroll');
 
   await scene.open('Choir');
   const history = await (await scene.anaElsewhere.conversation('beto')).history();

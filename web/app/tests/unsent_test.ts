@@ -19,7 +19,7 @@ test('offline_a_message_is_edited_and_another_is_withdrawn_after_a_reload', asyn
   await page.reload();
   await ana.choose('a surprise party', 'Don’t send');
   await ana.confirm('Don’t send');
-  await page.getByText('The message was not sent.').waitFor();
+  await page.getByText('Message discarded.').waitFor();
   await scene.bubble('a surprise party').waitFor({ state: 'detached' });
   await until(async () => !(await scene.stores('a surprise party')));
   await ana.field.press('ArrowUp');

@@ -15,7 +15,6 @@ import { textOf } from '../views/fields.js';
 import { IconButton } from '../views/icon.js';
 import { accessTexts, defaultLinkName } from './access_texts.js';
 import { LinkDevice } from './link_device.js';
-import { StoredHistory } from './stored_history.js';
 
 export function Devices(): JSX.Element {
   const t = texts.value;
@@ -34,7 +33,6 @@ export function Devices(): JSX.Element {
         <Unknown error={facts.devices.error} />
       )}
       <LinkDevice />
-      <StoredHistory />
     </div>
   );
 }

@@ -21,5 +21,5 @@ export function StoredHistory(): JSX.Element | null {
   const { isOnline, isSynced } = connection.value;
   if (isOnline && !isSynced) return null;
   const { hasAllMessages, hasMessagesSince } = accessTexts();
-  return <p class="hint stored-history">{sinceMs ? hasMessagesSince(fullTime(new Date(sinceMs))) : hasAllMessages}</p>;
+  return <small>{sinceMs ? hasMessagesSince(fullTime(new Date(sinceMs))) : hasAllMessages}</small>;
 }

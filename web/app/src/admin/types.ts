@@ -51,6 +51,7 @@ export interface components {
       hash: string;
       height?: number;
       name?: string;
+      rendition_url?: string;
       size_bytes: number;
       type?: string;
       url?: string;

@@ -1,6 +1,6 @@
 // Directs typing and pasting to the composer's text field, unless another control or a dialog needs them.
-import type { RefObject } from 'preact';
-import { useLayoutEffect } from 'preact/hooks';
+import type { DOMAttributes, RefObject } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 
 import { topModal } from '../covers.js';
 
@@ -64,4 +64,20 @@ export function useGlobalInput(field: RefObject<HTMLTextAreaElement | null>, att
     document.addEventListener('paste', onPaste, { signal: listening.signal });
     return () => listening.abort();
   }, []);
+}
+
+// Returns handlers that leave the focus in the field when a control beside it is pressed, because a phone closes its
+// keyboard with the focus. Another text field, such as the emoji search, still takes it.
+export function useKeptFocus(field: RefObject<HTMLTextAreaElement | null>): DOMAttributes<HTMLElement> {
+  const hadFocus = useRef(false);
+  return {
+    onMouseDown(event) {
+      hadFocus.current = document.activeElement === field.current && !comesFrom(event, usesText);
+      if (hadFocus.current) event.preventDefault();
+    },
+    onFocusIn(event) {
+      if (hadFocus.current && comesFrom(event, '[type=checkbox]')) field.current?.focus(); // Its label has taken it.
+    },
+    onKeyDown: () => (hadFocus.current = false),
+  };
 }

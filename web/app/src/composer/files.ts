@@ -5,6 +5,7 @@
 import { texts } from '../i18n.js';
 import { inBackground } from '../in_background.js';
 import { draftFilesCache, onErase } from '../local_data.js';
+import { withRoom } from '../media/cache.js';
 import type { Crop } from '../photos/crop.js';
 import { tell } from '../results/report.js';
 import { unsaved } from './records.js';
@@ -20,8 +21,12 @@ export interface DraftFile {
 
 const orphanAgeMsMin = 60_000; // a younger file may belong to a draft that another tab is about to store
 
-const loaded = new Map<string, File>(); // by ID, until the file is deleted
-onErase(() => loaded.clear());
+const copiedBytesMax = 32_000_000; // Safari reads a stored copy into memory, so a larger file is read where it is.
+const openedMax = 100;
+
+const loaded = new Map<string, File>(); // what this page was given, by ID, until the file is deleted
+const opened = new Map<string, Promise<File>>(); // Preparing the same File again costs nothing.
+onErase(() => [loaded, opened].forEach((files) => files.clear()));
 
 const pathOf = (id: string): string => `/drafts/${id}`;
 
@@ -42,7 +47,7 @@ export function storeChunk({ id, name, type }: DraftFile, chunks: Blob[]): void 
   loaded.set(id, new File(chunks, name, { type }));
   unsaved.add(key);
   const write = async (): Promise<void> => {
-    if (loaded.has(id)) await (await caches.open(draftFilesCache)).put(key, new Response(chunk));
+    if (loaded.has(id)) await withRoom(async () => (await caches.open(draftFilesCache)).put(key, new Response(chunk)));
     unsaved.delete(key);
   };
   navigator.locks.request(pathOf(id), write).catch(() => tell(texts.value.draftNotSaved));
@@ -53,13 +58,31 @@ export async function untilWritten(files: DraftFile[]): Promise<void> {
   await Promise.all(files.map(({ id }) => navigator.locks.request(pathOf(id), () => undefined)));
 }
 
-// Rejects if the browser no longer has the file.
-export async function readFile({ id, name, type }: DraftFile): Promise<File> {
-  const known = loaded.get(id);
-  if (known) return known;
+// Rejects if the browser no longer has the file. An attachment comes from its stored copy, because the user can change
+// or remove the original at any time.
+export async function readFile(file: DraftFile): Promise<File> {
+  const given = loaded.get(file.id);
+  if (file.durationMs !== undefined) return given ?? readCopy(file); // A recording can grow.
+  if (given && given.size > copiedBytesMax && (await isReadable(given))) return given;
+  const copy = opened.get(file.id) ?? readCopy(file);
+  opened.set(file.id, copy);
+  for (const id of [...opened.keys()].slice(0, -openedMax)) opened.delete(id);
+  return copy.catch(async (error: unknown) => {
+    opened.delete(file.id);
+    if (given && (await isReadable(given))) return given; // Storing it has failed.
+    throw error;
+  });
+}
+
+async function isReadable(file: File): Promise<boolean> {
+  const [{ status }] = await Promise.allSettled([file.slice(0, 1).arrayBuffer()]);
+  return status === 'fulfilled';
+}
+
+async function readCopy({ id, name, type }: DraftFile): Promise<File> {
   const read = async (): Promise<readonly Response[]> =>
     (await caches.open(draftFilesCache)).matchAll(pathOf(id), { ignoreSearch: true });
-  const chunks = await navigator.locks.request(pathOf(id), read); // waits if another tab is still writing
+  const chunks = await navigator.locks.request(pathOf(id), read); // waits for a write, also in another tab
   if (chunks.length === 0) throw new Error(texts.value.attachmentLost(name));
   return new File(await Promise.all(chunks.map((chunk) => chunk.blob())), name, { type });
 }
@@ -67,6 +90,7 @@ export async function readFile({ id, name, type }: DraftFile): Promise<File> {
 export function deleteFiles(files: Stored[]): void {
   for (const id of storedIds(files)) {
     loaded.delete(id);
+    opened.delete(id);
     for (const key of unsaved) if (key.startsWith(pathOf(id))) unsaved.delete(key);
     inBackground(
       navigator.locks.request(pathOf(id), async () =>

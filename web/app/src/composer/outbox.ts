@@ -12,15 +12,15 @@ import { confirm } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { fromStored, type StoredPreview } from '../link_preview/stored.js';
 import { outboxPrefix } from '../local_data.js';
+import { originalOf, preparedFile, storeSent, type ForwardOf } from '../media/local_files.js';
 import { findMessage, isErased, isErasedAt } from '../message_lookup.js';
-import { rememberOriginal, rememberOwn } from '../pictures.js';
-import { attachmentsOf, prepare } from '../prepare_files.js';
+import { attachmentsOf } from '../prepare_files.js';
 import { isRefusal, reasonOf } from '../reason.js';
 import { attempt } from '../results/report.js';
 import { acknowledge } from '../results/state.js';
 import { raiseList } from '../session.js';
 import { dropShown, showSent } from '../timeline.js';
-import { deleteFiles, readFile, type DraftFile } from './files.js';
+import { deleteFiles, type DraftFile } from './files.js';
 import { Records } from './records.js';
 
 export interface Submission {
@@ -32,8 +32,7 @@ export interface Submission {
   preview?: StoredPreview | undefined;
   poll?: Poll;
   place?: Place;
-  // The entry has no copy of the original, which may be erased. A restore can give its number to another message.
-  forwardOf?: { conversation: string; number: number; timeMs: number };
+  forwardOf?: ForwardOf; // The entry has no copy of the original, which may be erased.
 }
 export interface Entry extends Submission {
   id: string;
@@ -50,8 +49,19 @@ const entries = new Records<Entry>(outboxPrefix);
 entries.all.subscribe(raiseList);
 const inTimeline = signal<readonly string[]>([]); // IDs of the entries that this page has passed to the SDK
 
+const tracked = new WeakMap<Message, string>(); // A new message has no outboxSeq yet.
+
 export function allEntries(): Entry[] {
   return [...entries.all.peek().values()].sort((a, b) => a.timeMs - b.timeMs);
+}
+export function entryOf(message: Message): Entry | undefined {
+  const isSame = ({ conversation, outboxSeq }: Entry): boolean =>
+    conversation === message.conversation.id && outboxSeq !== undefined && outboxSeq === message.outboxSeq;
+  return entries.get(tracked.get(message) ?? '') ?? allEntries().find(isSame);
+}
+// Calls `listener` now and whenever an entry changes. Returns a function that unsubscribes.
+export function onEntries(listener: () => void): () => void {
+  return entries.all.subscribe(listener);
 }
 // Returns the entries that are not visible as messages, and renders the calling view again when they change.
 export function watchPending({ id: wanted }: Conversation): Entry[] {
@@ -99,10 +109,7 @@ class Outbox {
     claim(this.#owner);
     // Another tab's rejected message appears as its entry, and must not also stay in this tab's timeline.
     const dropIfListed = (message: Message): void => {
-      const isSame = ({ conversation, outboxSeq }: Entry): boolean =>
-        conversation === message.conversation.id && outboxSeq !== undefined && outboxSeq === message.outboxSeq;
-      if (message.failure?.code === 'CANCELLED' || (message.state === 'failed' && allEntries().some(isSame)))
-        dropShown(message);
+      if (message.failure?.code === 'CANCELLED' || (message.state === 'failed' && entryOf(message))) dropShown(message);
     };
     void stopped.then(account.on('receipt', dropIfListed));
     void stopped.then(entries.all.subscribe(() => allEntries().forEach(({ owner }) => claim(owner))));
@@ -198,7 +205,7 @@ class Outbox {
 
   async #send(conversation: Conversation, entry: Entry): Promise<void> {
     const { text, replyTo, poll, place, forwardOf } = entry;
-    const original = forwardOf && (await this.#original(forwardOf));
+    const original = forwardOf && (await originalOf(forwardOf));
     const files = entry.files.length > 0 ? await prepareFiles(entry.files) : [];
     const reply =
       replyTo && !(await isErasedAt(conversation, replyTo)) && entries.get(entry.id)?.replyTo ? { replyTo } : {};
@@ -209,19 +216,12 @@ class Outbox {
     else if (poll) message = conversation.sendPoll(poll);
     else if (place) message = conversation.sendLocation(place);
     else message = conversation.send(text, { ...reply, ...attached });
-    const contents = files.map(({ data }) => data);
-    if (original) rememberOriginal(message, original);
-    else rememberOwn(message, contents);
     showSent(message);
     void this.#track(entry, message);
   }
-  async #original({ conversation, number, timeMs }: NonNullable<Entry['forwardOf']>): Promise<Message> {
-    const message = await findMessage(await this.#account.conversation(conversation), number);
-    if (message?.time.getTime() !== timeMs || isErased(message)) throw new Error(texts.value.messageUnavailable);
-    return message;
-  }
 
   async #track(entry: Entry, message: Message): Promise<void> {
+    tracked.set(message, entry.id);
     inTimeline.value = [...inTimeline.peek(), entry.id];
     // The SDK numbers a message before it writes it, so a reload in between can tell whether the write happened.
     const stopWatching = message.on('change', () => this.#update(entry, { outboxSeq: message.outboxSeq }));
@@ -229,6 +229,7 @@ class Outbox {
       await message.until('stored');
       this.#update(entry, { outboxSeq: message.outboxSeq, isStored: true });
       await message.until('accepted');
+      if (message.files.length > 0) await storeSent(message, entry);
       removeEntry(entry);
     } catch (error) {
       dropShown(message);
@@ -244,15 +245,7 @@ class Outbox {
 // Rejects if a file is lost, or if it may reveal a location and the user declines to send it.
 async function prepareFiles(files: DraftFile[]): Promise<ReturnType<typeof attachmentsOf>> {
   const t = texts.value;
-  const prepared = await Promise.all(
-    files.map(async (file) => {
-      const { name, type, durationMs } = file;
-      const data = await readFile(file);
-      return durationMs === undefined
-        ? prepare(data, file)
-        : { data, name, type, durationMs, mayRevealLocation: false };
-    }),
-  );
+  const prepared = await Promise.all(files.map(preparedFile));
   const names = files.filter((_, i) => prepared[i]?.mayRevealLocation).map(({ name }) => name);
   const text = t.mayRevealLocation(names.join(', '));
   if (names.length > 0 && !(await confirm({ action: t.sendAnyway, text }))) throw new Error(text);

@@ -19,6 +19,7 @@ import { closeSheet, Dialog, isRepeatedClick } from '../views/dialog.js';
 import { Icon, IconButton } from '../views/icon.js';
 import { attachmentTexts } from './attachment_texts.js';
 import { removeFile, setText, watchDraft } from './draft.js';
+import { useKeptFocus } from './field.js';
 import { useDraftFile } from './file_hooks.js';
 import type { DraftFile } from './files.js';
 import { sendDraft } from './send.js';
@@ -42,6 +43,8 @@ export function Review({ conversation, fileId }: { conversation: Conversation; f
     step.current(texts.peek().direction === 'rtl' ? (-side as Direction) : side);
   const zoom = useMemo(() => new Zoom(stepToSide), []);
   useZoomKeys(zoom, stepToSide);
+  const caption = useRef<HTMLTextAreaElement>(null);
+  const keptFocus = useKeptFocus(caption);
   useEffect(() => (file ? zoom.reset() : closeSheet()), [file?.id]);
   if (!file) return null;
 
@@ -64,7 +67,7 @@ export function Review({ conversation, fileId }: { conversation: Conversation; f
             <small>{mediaTexts().positionOf(String(index + 1), String(files.length))}</small>
             <bdi>{file.name}</bdi>
           </p>
-          {kindOf(file) === 'image' && <ZoomButtons zoom={zoom} />}
+          {kindOf(file) !== 'video' && <ZoomButtons zoom={zoom} />}
           {canEdit(file) && <MediaButton icon="crop" label={photoTexts().edit} onClick={() => setEditedId(file.id)} />}
           <IconButton
             icon="trash"
@@ -72,9 +75,10 @@ export function Review({ conversation, fileId }: { conversation: Conversation; f
             onClick={() => removeFile(conversation, file)}
           />
         </div>
-        <form onSubmit={send}>
+        <form onSubmit={send} {...keptFocus}>
           <FullSizeChoice conversation={conversation} files={files} />
           <textarea
+            ref={caption}
             rows={1}
             dir="auto"
             aria-label={t.caption}
@@ -103,7 +107,7 @@ export function Review({ conversation, fileId }: { conversation: Conversation; f
 
 // A GIF would lose its animation.
 function canEdit(file: DraftFile): boolean {
-  return kindOf(file) === 'image' && file.type !== 'image/gif';
+  return kindOf(file) !== 'video' && file.type !== 'image/gif';
 }
 
 // On a phone, Send appears where the editor's Done button was.

@@ -8,6 +8,7 @@ const en = {
   otherReaction: 'Choose another emoji',
   loadingEmoji: 'Loading emoji',
   emojiUnavailable: 'Can’t load the emoji. Check your connection, then retry or reload the page.',
+  alertsEveryone: 'Notify the whole group',
   removePreview: 'Remove link preview',
 };
 
@@ -18,6 +19,7 @@ const es: typeof en = {
   otherReaction: 'Elegir otro emoji',
   loadingEmoji: 'Cargando emojis',
   emojiUnavailable: 'No se pueden cargar los emojis. Comprueba tu conexión y reinténtalo o recarga la página.',
+  alertsEveryone: 'Avisar a todo el grupo',
   removePreview: 'Quitar la vista previa del enlace',
 };
 
@@ -28,6 +30,7 @@ const ar: typeof en = {
   otherReaction: 'اختيار رمز تعبيري آخر',
   loadingEmoji: 'جارٍ تحميل الرموز التعبيرية',
   emojiUnavailable: 'تعذّر تحميل الرموز التعبيرية. تحقق من اتصالك، ثم أعد المحاولة أو أعد تحميل الصفحة.',
+  alertsEveryone: 'تنبيه المجموعة كلها',
   removePreview: 'إزالة معاينة الرابط',
 };
 

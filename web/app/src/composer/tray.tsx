@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
-import { kindOf } from '../media/kinds.js';
+import { isHeic, kindOf } from '../media/kinds.js';
 import { sheet } from '../place.js';
 import { Icon, IconButton } from '../views/icon.js';
 import { attachmentTexts } from './attachment_texts.js';
@@ -14,7 +14,7 @@ import type { DraftFile } from './files.js';
 import { messageFilesMax } from './limits.js';
 
 export function hasPreview(file: DraftFile): boolean {
-  return ['image', 'video'].includes(kindOf(file));
+  return ['image', 'video'].includes(kindOf(file)) || isHeic(file);
 }
 
 interface Props {
@@ -41,9 +41,9 @@ export function Tray({ conversation, files }: Props): JSX.Element {
   );
 }
 
-// Only JPEG photos are ever scaled down, so other files need no choice.
+// Only JPEG and HEIC photos are ever scaled down, so other files need no choice.
 export function FullSizeChoice({ conversation, files }: Props): JSX.Element | null {
-  const photos = files.filter(({ type }) => type === 'image/jpeg');
+  const photos = files.filter((file) => file.type === 'image/jpeg' || isHeic(file));
   if (photos.length === 0) return null;
   return (
     <div class="full-size">

@@ -7,7 +7,6 @@ import { keepForward, removeEntry, type Entry } from '../composer/outbox.js';
 import { texts } from '../i18n.js';
 import { isErased } from '../message_lookup.js';
 import { titleOf } from '../people.js';
-import { rememberOriginal } from '../pictures.js';
 import { open } from '../place.js';
 import { reasonOf } from '../reason.js';
 import { tell } from '../results/report.js';
@@ -27,7 +26,6 @@ export interface Copy {
 
 export function forward(original: Message, target: Conversation): Copy {
   const sent = target.forward(original);
-  rememberOriginal(sent, original);
   if (open.peek()?.conversation === target) showSent(sent);
   return { original, sent, entry: keepForward(sent, original) };
 }

@@ -6,9 +6,10 @@ import { texts } from '../i18n.js';
 import { duration } from '../times.js';
 import { PlayButton, SeekBar, SpeedButton } from './audio_controls.js';
 import { Problem } from './controls.js';
+import { unaskedBytesMax } from './data_saver.js';
 import { FileCard } from './file_card.js';
 import { isUnheard } from './heard.js';
-import { useWasVisible } from './hooks.js';
+import { useWasNear } from './hooks.js';
 import { isVoiceNote, type Attachment } from './kinds.js';
 import { usePlayback } from './playback.js';
 import { useSource } from './source.js';
@@ -20,10 +21,9 @@ export function AudioPlayer(attachment: Attachment): JSX.Element {
   const { file } = attachment;
   const isVoice = isVoiceNote(file);
   const frame = useRef<HTMLDivElement>(null);
-  const wasVisible = useWasVisible(frame);
-  const source = useSource(attachment, isVoice || wasVisible);
+  const source = useSource(attachment, useWasNear(frame), { downloadBytesMax: unaskedBytesMax() });
   const header = usePlayback(source); // It never plays, but finds the duration and whether the file can be decoded.
-  const waveform = useWaveform(wasVisible ? source.loaded.value?.data : undefined);
+  const waveform = useWaveform(source.loaded.value?.data);
   const track = currentTrack.value?.isOf(attachment) ? currentTrack.value : undefined;
   useLayoutEffect(() => {
     if (!track || !frame.current) return undefined;

@@ -1,9 +1,13 @@
 // The only place where the page stores downloaded media. The key of an attachment names its message, so that cleanup.ts
 // can erase it with that message. If storage is full or unavailable, files are downloaded again.
+import { budgetBytes, excess, sizedRequest, sizesIn } from './budget.js';
+
 const cacheName = 'pictures';
-const entriesMax = 500;
+const trimDelayMs = 1_000; // combines a burst of downloads
+const halvedBytesMin = 16_000_000; // freeSpace() empties a smaller cache
 
 let erasures = 0;
+let trimTimer: ReturnType<typeof setTimeout> | undefined;
 
 export interface Owner {
   conversation: string;
@@ -23,9 +27,11 @@ export function ownerOf(key: string): Owner | undefined {
 // Released versions stored attachments under this prefix and the file's ID.
 export const legacyPrefix = '/pictures/';
 
+// Returns a copy. As long as a Blob refers to the entry itself, Chromium counts it against the quota, even if it is erased.
 export async function readCached(key: string): Promise<Blob | undefined> {
   try {
-    return await (await caches.match(key, { cacheName }))?.blob();
+    const response = await caches.match(key, { cacheName });
+    return response && new Blob([await response.arrayBuffer()], { type: response.headers.get('Content-Type') ?? '' });
   } catch {
     return undefined;
   }
@@ -38,13 +44,54 @@ export function cacheWriter(): (key: string, data: Blob) => Promise<void> {
   return async (key, data) => {
     if (erasures !== erasuresAtStart) return;
     try {
-      const cache = await caches.open(cacheName);
-      await cache.put(key, new Response(data));
-      await Promise.all((await cache.keys()).slice(0, -entriesMax).map((oldest) => cache.delete(oldest)));
+      await (await caches.open(cacheName)).put(sizedRequest(key, data), new Response(data));
     } catch {
-      // The file is still displayed, but is not available offline.
+      await freeSpace(); // The file is still displayed, but is not available offline.
     }
+    trimSoon();
   };
+}
+
+export function trimSoon(): void {
+  trimTimer ??= setTimeout(() => {
+    trimTimer = undefined;
+    void budgetBytes().then(trimTo);
+  }, trimDelayMs);
+}
+
+// Erases the oldest files. Resolves to true if it has erased any, and never rejects.
+async function trimTo(bytesMax: number): Promise<boolean> {
+  try {
+    const cache = await existingCache();
+    if (!cache) return false;
+    const erased = await Promise.all(excess(await sizesIn(cache), bytesMax).map((key) => cache.delete(key)));
+    return erased.length > 0;
+  } catch {
+    return false;
+  }
+}
+
+export async function cachedBytes(): Promise<number> {
+  const cache = await existingCache();
+  return cache ? (await sizesIn(cache)).reduce((sum, { bytes }) => sum + bytes, 0) : 0;
+}
+
+// Makes room for data that cannot be downloaded again. Resolves to false once the cache is empty.
+export async function freeSpace(): Promise<boolean> {
+  const bytes = await cachedBytes().catch(() => 0);
+  return trimTo(bytes < halvedBytesMin ? -1 : bytes / 2);
+}
+
+// Repeats `write` for as long as it fails for lack of space that the cache can give up.
+export async function withRoom(write: () => Promise<void>): Promise<void> {
+  for (;;) {
+    try {
+      return await write();
+    } catch (error) {
+      const isFull = error instanceof DOMException && error.name === 'QuotaExceededError';
+      if (!isFull || !(await freeSpace())) throw error;
+    }
+  }
 }
 
 async function existingCache(): Promise<Cache | undefined> {

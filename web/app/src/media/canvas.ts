@@ -90,7 +90,7 @@ export function toJpeg(
 }
 
 // Encodes the canvas and empties it, because Safari limits the memory of all canvases and frees them late.
-export function encode(canvas: HTMLCanvasElement, type: 'image/jpeg' | 'image/png', quality: number): Blob {
+export function encode(canvas: HTMLCanvasElement, type: `image/${'jpeg' | 'png' | 'webp'}`, quality: number): Blob {
   const { width, height } = canvas;
   // toBlob() waits for idle time, which can delay a message by seconds on a busy device.
   const encoded = atob(canvas.toDataURL(type, quality).split(',')[1] ?? '');

@@ -1,16 +1,23 @@
 // Erases cached media whose message is deleted, expired or hidden.
 //
-// A sweep compares the whole cache with the stored messages. Events only decide when it runs, so it also catches
-// deletions that happened while the page was closed.
-import type { Account, Group, Message } from '@chasqui/client';
+// A sweep compares the whole cache with the stored messages, so it also catches deletions that happened while the page
+// was closed. It looks a message up again only after an event that may have erased it.
+import type { Account, Conversation, Group } from '@chasqui/client';
 
 import { inBackground } from '../in_background.js';
-import { cachedKeys, cacheWriter, eraseCached, keyOf, legacyPrefix, ownerOf, readCached, type Owner } from './cache.js';
+import { findMessage } from '../message_lookup.js';
+import { cachedKeys, cacheWriter, eraseCached, keyOf, legacyPrefix, ownerOf, readCached, trimSoon } from './cache.js';
 import { walkHistory } from './history.js';
 import { attachmentsIn } from './kinds.js';
 
 const delayMs = 200; // combines a burst of events into one sweep
 const intervalMs = 60_000;
+const confirmedMsMax = 3_600_000;
+
+interface Confirmed {
+  fileIds: string[]; // An ID is empty if this device has not learned it.
+  untilMs: number; // in server time
+}
 
 let active: Cleaner | undefined;
 
@@ -27,16 +34,29 @@ export function sweepSoon(): void {
 class Cleaner {
   readonly #account: Account;
   readonly #subscriptions: (() => void)[];
+  // The files of the messages that were looked up, by conversation and number.
+  readonly #confirmed = new Map<string, Promise<Confirmed>>();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #dueMs = Infinity; // by performance.now(), because the device's clock can be wrong or jump
   #isSweeping = false;
 
   constructor(account: Account) {
     this.#account = account;
-    this.#subscriptions = (['connection', 'erased', 'update', 'group'] as const).map((event) =>
-      account.on(event, sweepSoon),
-    );
+    const doubt = ({ conversation, number }: { conversation: Conversation; number: number | undefined }): void => {
+      if (this.#confirmed.delete(`${conversation.id}/${String(number)}`)) sweepSoon();
+    };
+    const doubtAll = (): void => {
+      this.#confirmed.clear();
+      sweepSoon();
+    };
+    this.#subscriptions = [
+      account.on('erased', doubt),
+      account.on('update', doubt),
+      account.on('connection', doubtAll),
+      ...(['erased', 'group'] as const).map((event) => account.on(event, sweepSoon)),
+    ];
     this.schedule(0);
+    trimSoon(); // A released version may have stored more.
   }
 
   stop(): void {
@@ -67,6 +87,7 @@ class Cleaner {
 
   async #sweep(): Promise<void> {
     const keys = await cachedKeys();
+    if (this.#confirmed.size > 2 * keys.length) this.#confirmed.clear(); // Most of its files were evicted.
     for (const key of keys) {
       if (!this.#canSweep) return;
       if (!(await this.#isNeeded(key)) && active === this) await eraseCached(key);
@@ -81,19 +102,25 @@ class Cleaner {
       return this.#account.conversations.some((one) => one.isGroup && (one as Group).pictureId === groupPicture);
     const owner = ownerOf(key);
     if (!owner) return true;
-    const message = await this.#find(owner);
-    if (!message || !attachmentsIn(message).some(({ file }) => [owner.fileId, ''].includes(file.id))) return false;
-    if (message.disappears) this.schedule(message.disappears.getTime() - this.#account.serverTimeMs);
+    const conversation = this.#account.conversations.find((one) => one.id === owner.conversation);
+    if (!conversation || conversation.isHidden(owner.number)) return false;
+    const { fileIds, untilMs } = await this.#confirm(conversation, owner.number);
+    if (!fileIds.some((id) => id === owner.fileId || id === '')) return false;
+    this.schedule(Math.max(delayMs, untilMs - this.#account.serverTimeMs));
     return true;
   }
 
-  async #find({ conversation: id, number }: Owner): Promise<Message | undefined> {
-    const conversation = this.#account.conversations.find((one) => one.id === id);
-    if (!conversation || conversation.isHidden(number)) return undefined;
-    const message =
-      conversation.messages.get(number) ??
-      (await conversation.history({ before: number + 1, limit: 1, reactions: false }))[0];
-    return message?.number === number ? message : undefined;
+  async #confirm(conversation: Conversation, number: number): Promise<Confirmed> {
+    const key = `${conversation.id}/${String(number)}`;
+    const known = await this.#confirmed.get(key)?.catch(() => undefined);
+    if (known && known.untilMs > this.#account.serverTimeMs) return known;
+    const lookup = findMessage(conversation, number).then((message): Confirmed => {
+      const files = message ? attachmentsIn(message).flatMap(({ file }) => [file, file.rendition ?? []].flat()) : [];
+      const untilMs = Math.min(message?.disappears?.getTime() ?? Infinity, this.#account.serverTimeMs + confirmedMsMax);
+      return { fileIds: files.map(({ id }) => id), untilMs };
+    });
+    this.#confirmed.set(key, lookup);
+    return lookup;
   }
 
   // Assigns files that a released version cached to their messages, and erases those that no recent message contains.

@@ -1,6 +1,7 @@
 // Controls that the players and the photo viewer share.
 import type { JSX } from 'preact';
 
+import { size } from '../times.js';
 import type { Source } from './source.js';
 import { mediaTexts } from './texts.js';
 
@@ -17,6 +18,7 @@ const paths = {
   flip: 'M4 11a8 8 0 0 1 15-3M20 3v5h-5M20 13a8 8 0 0 1-15 3M4 21v-5h5',
   photo: 'M3 7h4l2-3h6l2 3h4v13H3zM12 9.5a3.5 3.5 0 1 0 0 7a3.5 3.5 0 1 0 0-7',
   chat: 'M4 5h16v12H9l-5 4zM8 9h8M8 13h5',
+  blur: 'M4 4h16v16H4zM4 12h16M12 4v16M4 8h8M8 4v8M12 16h8M16 12v8',
   download: 'M12 4v11M7 11l5 5 5-5M5 20h14',
 };
 
@@ -37,9 +39,10 @@ interface ButtonProps {
   label: string;
   onClick: () => void;
   isDisabled?: boolean; // The button keeps the keyboard focus, so `onClick` must be harmless in this state.
+  isPressed?: boolean;
 }
 
-export function MediaButton({ icon, label, onClick, isDisabled }: ButtonProps): JSX.Element {
+export function MediaButton({ icon, label, onClick, isDisabled, isPressed }: ButtonProps): JSX.Element {
   return (
     <button
       type="button"
@@ -47,6 +50,7 @@ export function MediaButton({ icon, label, onClick, isDisabled }: ButtonProps): 
       aria-label={label}
       title={label}
       aria-disabled={isDisabled}
+      aria-pressed={isPressed}
       onClick={onClick}
     >
       <MediaIcon name={icon} />
@@ -54,8 +58,16 @@ export function MediaButton({ icon, label, onClick, isDisabled }: ButtonProps): 
   );
 }
 
-export function Problem({ source }: { source: Source }): JSX.Element | null {
+// With `sizeBytes`, it offers a download that the data saver has deferred.
+export function Problem({ source, sizeBytes }: { source: Source; sizeBytes?: number }): JSX.Element | null {
   const problem = source.problem.value;
+  if (problem === 'deferred') {
+    return sizeBytes === undefined ? null : (
+      <button type="button" class="media-problem" onClick={source.askFor}>
+        {mediaTexts().load(size(sizeBytes))}
+      </button>
+    );
+  }
   if (problem !== 'failed') return problem ? <p class="media-problem">{mediaTexts()[problem]}</p> : null;
   return (
     <button type="button" class="media-problem" onClick={source.retry}>

@@ -24,6 +24,11 @@ export function kindOf({ type }: { type: string }): 'image' | 'audio' | 'video' 
   return type.startsWith('audio/') ? 'audio' : 'file';
 }
 
+// Only some browsers decode HEIC. Those convert it before sending.
+export function isHeic({ type }: { type: string }): boolean {
+  return /^image\/hei[cf]$/.test(type);
+}
+
 // Returns no attachments once the message is deleted, expired or hidden.
 export function attachmentsIn(message: Message): Attachment[] {
   const { content, conversation, number } = message;

@@ -1,14 +1,13 @@
 // A photo in a message. Its blurred thumbnail is shown until the file arrives.
 import type { CSSProperties, JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
 import { sheet } from '../place.js';
 import { Problem } from './controls.js';
 import { FileCard } from './file_card.js';
-import { useThumbnail } from './hooks.js';
+import { useSmallPhoto, useThumbnail } from './hooks.js';
 import type { Attachment } from './kinds.js';
-import { useSource } from './source.js';
 
 // Limits the aspect ratio, so that a panorama or a long screenshot stays large enough to press.
 export function frameStyle({ width, height }: { width: number; height: number }): CSSProperties {
@@ -17,13 +16,14 @@ export function frameStyle({ width, height }: { width: number; height: number })
 
 export function Photo(attachment: Attachment): JSX.Element {
   const { message, index, file } = attachment;
-  const source = useSource(attachment);
+  const frame = useRef<HTMLDivElement>(null);
+  const source = useSmallPhoto(attachment, frame);
   const thumbnail = useThumbnail(attachment);
   const [dimensions, setDimensions] = useState({ width: file.width, height: file.height });
   if (source.problem.value === 'unsupported') return <FileCard {...attachment} isUnsupported />;
   const loaded = source.problem.value ? undefined : source.loaded.value;
   return (
-    <div class="media-frame" style={frameStyle(dimensions)}>
+    <div ref={frame} class="media-frame" style={frameStyle(dimensions)}>
       <button
         type="button"
         class="picture"
@@ -46,7 +46,7 @@ export function Photo(attachment: Attachment): JSX.Element {
           thumbnail && <img src={thumbnail} alt="" class="is-preview" />
         )}
       </button>
-      <Problem source={source} />
+      <Problem source={source} sizeBytes={file.sizeBytes} />
     </div>
   );
 }

@@ -1,11 +1,12 @@
 // Supplies the URL of an attachment to an image or a player, and replaces it when a download fails, a link expires or
 // a node goes down.
 import { signal } from '@preact/signals';
-import { useEffect, useMemo } from 'preact/hooks';
+import { useEffect, useMemo, useRef } from 'preact/hooks';
 
-import { loadFile } from '../pictures.js';
+import { onEntries } from '../composer/outbox.js';
 import { isRefusal } from '../reason.js';
 import type { Attachment } from './kinds.js';
+import { loadFile, TooLargeToDownload, type Wanted } from './load.js';
 import { onReconnect, retryDelayMs } from './retry.js';
 import { makeSeekable } from './webm.js';
 
@@ -21,18 +22,19 @@ export interface Loaded {
 
 export class Source {
   readonly loaded = signal<Loaded | undefined>(undefined);
-  readonly problem = signal<'failed' | 'unavailable' | 'unsupported' | undefined>(undefined);
-  readonly #read: () => Promise<Blob | string>;
+  readonly problem = signal<'failed' | 'unavailable' | 'unsupported' | 'deferred' | undefined>(undefined);
+  readonly #read: (isAskedFor: boolean) => Promise<Blob | string>;
   readonly #isOnServer: () => boolean;
   #version = 0; // Only the latest attempt may publish its result.
   #retries = 0;
   #decodeFailures = 0;
   #needsLoad = true;
   #isLoading = false;
+  #isAskedFor = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   // `read` returns the contents or a link. Its failures are reported and retried only for a file on the server.
-  constructor(read: () => Promise<Blob | string>, isOnServer = () => false) {
+  constructor(read: (isAskedFor: boolean) => Promise<Blob | string>, isOnServer = () => false) {
     this.#read = read;
     this.#isOnServer = isOnServer;
   }
@@ -43,6 +45,12 @@ export class Source {
     this.#retries = 0;
     this.problem.value = undefined;
     void this.#load();
+  };
+
+  // Loads a file that was deferred because of its size.
+  readonly askFor = (): void => {
+    this.#isAskedFor = true;
+    this.retry();
   };
 
   // Call this when the element shows or plays data.
@@ -81,7 +89,7 @@ export class Source {
     this.#timer = undefined;
     this.#isLoading = true;
     const [result] = await Promise.allSettled([
-      this.#read().then(async (file) => (file instanceof Blob ? makeSeekable(file) : file)),
+      this.#read(this.#isAskedFor).then(async (file) => (file instanceof Blob ? makeSeekable(file) : file)),
     ]);
     if (version !== this.#version) return;
     this.#isLoading = false;
@@ -92,6 +100,8 @@ export class Source {
       URL.revokeObjectURL(this.loaded.peek()?.url ?? '');
       this.loaded.value =
         typeof value === 'string' ? { url: value, version } : { url: URL.createObjectURL(value), data: value, version };
+    } else if (result.reason instanceof TooLargeToDownload) {
+      this.problem.value = 'deferred';
     } else if (this.#isOnServer()) {
       this.renew();
       this.problem.value = isRefusal(result.reason) && result.reason.code === 'NOT_FOUND' ? 'unavailable' : 'failed';
@@ -120,21 +130,32 @@ async function isReachable(url: string): Promise<boolean> {
   }
 }
 
-export function sourceOf({ message, index }: Pick<Attachment, 'message' | 'index'>): Source {
+export function sourceOf(
+  { message, index }: Pick<Attachment, 'message' | 'index'>,
+  wanted = (): Wanted => ({}),
+): Source {
   return new Source(
-    () => loadFile(message, index),
+    (isAskedFor) => loadFile(message, index, { ...wanted(), ...(isAskedFor && { downloadBytesMax: Infinity }) }),
     () => message.number !== undefined,
   );
 }
 
 // Nothing is downloaded until `isWanted` is true.
-export function useSource({ message, index }: Attachment, isWanted = true): Source {
-  const source = useMemo(() => sourceOf({ message, index }), [message, index]);
+export function useSource(
+  { message, index }: Pick<Attachment, 'message' | 'index'>,
+  isWanted = true,
+  wanted: Wanted = {},
+): Source {
+  const latest = useRef(wanted);
+  latest.current = wanted;
+  const source = useMemo(() => sourceOf({ message, index }, () => latest.current), [message, index]);
   useEffect(() => source.close.bind(source), [source]);
   useEffect(() => {
     if (!isWanted) return undefined;
-    source.retry();
-    return onReconnect(source.retry);
-  }, [source, isWanted, message.number]); // A file from another tab is available once its message has a number.
+    if (message.number !== undefined) source.retry();
+    // Another tab's message can appear before its outbox entry has its number.
+    const stops = [onReconnect(source.retry), ...(message.number === undefined ? [onEntries(source.retry)] : [])];
+    return () => stops.forEach((stop) => stop());
+  }, [source, isWanted, message.number, wanted.downloadBytesMax]);
   return source;
 }

@@ -3,17 +3,15 @@ import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 
 import { Icon } from '../views/icon.js';
-import { useThumbnail, useWasVisible } from './hooks.js';
-import { kindOf, type Attachment } from './kinds.js';
-import { useSource } from './source.js';
+import { useSmallPhoto, useThumbnail } from './hooks.js';
+import type { Attachment } from './kinds.js';
 
 const downloadBytesMax = 8_000_000;
 
 export function Thumbnail(attachment: Attachment): JSX.Element {
   const { file } = attachment;
   const frame = useRef<HTMLSpanElement>(null);
-  const wasVisible = useWasVisible(frame);
-  const source = useSource(attachment, wasVisible && kindOf(file) === 'image' && file.sizeBytes <= downloadBytesMax);
+  const source = useSmallPhoto(attachment, frame, downloadBytesMax);
   const embedded = useThumbnail(attachment);
   const [brokenUrl, setBrokenUrl] = useState<string>();
   const url = source.loaded.value?.url ?? embedded;

@@ -75,7 +75,7 @@ export class Track {
       }),
       this.source.problem.subscribe((problem) => {
         // A stream recovers by itself, but a file that has not started must not start by surprise much later.
-        if (!problem || (problem === 'failed' && this.source.loaded.peek())) return;
+        if (!problem || problem === 'deferred' || (problem === 'failed' && this.source.loaded.peek())) return;
         tell(mediaTexts()[problem === 'failed' ? 'cannotLoad' : problem]);
         this.close();
       }),

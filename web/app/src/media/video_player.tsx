@@ -5,8 +5,9 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { duration, size } from '../times.js';
 import { AudioPlayer } from './audio_player.js';
 import { MediaIcon, Problem } from './controls.js';
+import { isSavingData } from './data_saver.js';
 import { FileCard } from './file_card.js';
-import { useThumbnail, useWasVisible } from './hooks.js';
+import { useThumbnail, useWasNear } from './hooks.js';
 import type { Attachment } from './kinds.js';
 import { frameStyle } from './photo.js';
 import { usePlayback } from './playback.js';
@@ -19,9 +20,9 @@ export function VideoPlayer(attachment: Attachment): JSX.Element {
   const [isStarted, setStarted] = useState(false);
   const [decoded, setDecoded] = useState<{ width: number; height: number }>();
   const thumbnail = useThumbnail(attachment);
-  const wasVisible = useWasVisible(frame);
+  const wasNear = useWasNear(frame);
   // If the sender supplied no thumbnail, the paused player shows the first frame.
-  const source = useSource(attachment, isStarted || (wasVisible && !thumbnail));
+  const source = useSource(attachment, isStarted || (wasNear && !thumbnail && !isSavingData()));
   const playback = usePlayback(source);
   useLayoutEffect(() => {
     if (isStarted) frame.current?.querySelector('video')?.focus({ preventScroll: true });

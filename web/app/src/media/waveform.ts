@@ -30,7 +30,8 @@ async function measure(data: Blob): Promise<Waveform | undefined> {
     Math.sqrt(samples.subarray(i * step, (i + 1) * step).reduce((sum, sample) => sum + sample * sample, 0) / step),
   );
   const loudest = Math.max(0.01, ...loudness); // The minimum keeps silence flat.
-  return { durationS, levels: loudness.map((value) => value / loudest) };
+  // WebKit's player can report the duration of only the first fragment of a recording.
+  return { durationS: audio.duration, levels: loudness.map((value) => value / loudest) };
 }
 
 export function useWaveform(data: Blob | undefined): Waveform | undefined {

@@ -6,15 +6,19 @@ import {
   createCanvas,
   decodeImage,
   encode,
+  fitWithin,
   isCanvasReadable,
   scaled,
   type Frame,
   type Size,
 } from '../media/canvas.js';
-import type { Crop } from './crop.js';
+import { jpegName } from '../prepare_files.js';
+import type { Area, Crop } from './crop.js';
 import { photoTexts } from './texts.js';
 
 export const draftQuality = 0.92; // It is high because sending may compress the photo again.
+
+const blurCellsMax = 6; // along the longer side
 
 export interface Photo extends Frame {
   file: File;
@@ -53,6 +57,28 @@ export function drawCrop(context: CanvasRenderingContext2D, photo: Frame, crop: 
   context.translate(whole.width / 2 - area.x, whole.height / 2 - area.y);
   context.rotate((-crop.turns * Math.PI) / 2);
   context.drawImage(photo.image, -photo.width / 2, -photo.height / 2);
+  context.resetTransform();
+  const x = (part: number): number => ((part * whole.width - area.x) * context.canvas.width) / area.width;
+  const y = (part: number): number => ((part * whole.height - area.y) * context.canvas.height) / area.height;
+  for (const { left, top, right, bottom } of crop.blurs ?? [])
+    pixelate(context, { left: x(left), top: y(top), right: x(right), bottom: y(bottom) });
+}
+
+// Replaces an area, given in pixels, with a few flat cells. Unlike a smooth blur, that cannot be computed back.
+function pixelate(context: CanvasRenderingContext2D, { left, top, right, bottom }: Area): void {
+  const { canvas } = context;
+  const [x, y] = [Math.max(0, Math.floor(left)), Math.max(0, Math.floor(top))];
+  const width = Math.min(canvas.width, Math.ceil(right)) - x;
+  const height = Math.min(canvas.height, Math.ceil(bottom)) - y;
+  if (width <= 0 || height <= 0) return;
+  const size = fitWithin({ width, height }, blurCellsMax);
+  const cells = createCanvas(size.width, size.height, 'srgb');
+  cells.imageSmoothingQuality = 'high';
+  cells.drawImage(canvas, x, y, width, height, 0, 0, size.width, size.height);
+  context.clearRect(x, y, width, height);
+  context.imageSmoothingEnabled = false;
+  context.drawImage(cells.canvas, x, y, width, height);
+  context.imageSmoothingEnabled = true;
 }
 
 // A PNG keeps its format, for sharp text and transparency. Every other format becomes a JPEG.
@@ -66,6 +92,6 @@ export function renderCrop(photo: Photo, crop: Crop): File {
   context.fillStyle = '#fff';
   if (type === 'image/jpeg') context.fillRect(0, 0, width, height);
   drawCrop(context, photo, crop);
-  const name = type === file.type ? file.name : `${file.name.replace(/\.\w+$/, '')}.jpg`;
+  const name = type === file.type ? file.name : jpegName(file.name);
   return new File([encode(context.canvas, type, draftQuality)], name, { type });
 }

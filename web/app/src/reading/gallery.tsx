@@ -5,7 +5,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 
 import { PartialNotice } from '../find/partial_notice.js';
 import { texts } from '../i18n.js';
-import { useWasVisible } from '../media/hooks.js';
+import { useWasNear } from '../media/hooks.js';
 import { Unknown } from '../results/unknown.js';
 import { monthName } from '../times.js';
 import { Dialog } from '../views/dialog.js';
@@ -114,7 +114,7 @@ function Panel({ conversation, tab, before, restart }: PanelProps): JSX.Element 
 // Loads a page when it scrolls into view.
 function NextPage({ results }: { results: Results }): JSX.Element {
   const line = useRef<HTMLParagraphElement>(null);
-  const wasVisible = useWasVisible(line);
+  const wasVisible = useWasNear(line);
   const [error, setError] = useState<unknown>();
   useEffect(() => {
     if (wasVisible && !error) results.loadMore().catch(setError);

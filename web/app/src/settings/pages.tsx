@@ -11,6 +11,7 @@ import { Icon, type IconName } from '../views/icon.js';
 import { OwnAccount } from '../views/own_account.js';
 import { Blocked, PrivacyChoices } from '../views/settings_privacy.js';
 import { Appearance } from './appearance.js';
+import { StorageSettings } from './storage.js';
 import { settingsTexts, type SettingsPage } from './texts.js';
 
 function Notifications(): JSX.Element {
@@ -37,6 +38,7 @@ export const pages: Record<SettingsPage, { icon: IconName; View: FunctionCompone
   notifications: { icon: 'bell', View: Notifications },
   privacy: { icon: 'lock', View: Privacy },
   appearance: { icon: 'image', View: Appearance },
+  storage: { icon: 'download', View: StorageSettings },
   devices: { icon: 'device', View: Devices },
   account: { icon: 'key', View: OwnAccount },
 };

@@ -13,6 +13,7 @@ import { Thumbnail } from '../media/thumbnail.js';
 import { queuedChoice } from '../message_details/queued_choices.js';
 import { reactionsByEmoji } from '../message_details/reactions.js';
 import { selectedTextIn } from '../message_details/selected_text.js';
+import { contextMenuHandlers } from '../organize/long_press.js';
 import { nameOf } from '../people.js';
 import { sheet, showContact } from '../place.js';
 import { plainText } from '../plain_text.js';
@@ -36,6 +37,9 @@ const signs =
   /^(\p{RI}{2}|[\d#*]\ufe0f?\u20e3|\p{Extended_Pictographic}(\p{M}|\p{Emoji_Modifier}|[\u{e0020}-\u{e007f}]|\u200d\p{Extended_Pictographic})*){1,3}$/u;
 // These characters can move the end of a line to its other side, where no space is reserved for the time.
 const directionOverrides = /[\u202a-\u202e\u2066-\u2068]/;
+
+// A link has the browser's menu, and holding a slider seeks.
+const hasOwnMenu = 'a:not(.link-card), input[type=range]:active';
 
 // `pressed` is the bubble or a button beside it. The menu keeps clear of both.
 function openMenu(message: Message, pressed: Element, isForReaction = false): void {
@@ -97,11 +101,7 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
           const isOther = (event.target as Element).closest('a, button, input, label, audio, video');
           if (isTouched.matches && !isOther && !getSelection()?.toString()) openMenu(message, event.currentTarget);
         }}
-        onContextMenu={(event) => {
-          if ((event.target as Element).closest('a:not(.link-card)')) return;
-          event.preventDefault();
-          openMenu(message, event.currentTarget);
-        }}
+        {...contextMenuHandlers((bubble) => openMenu(message, bubble), hasOwnMenu)}
         onKeyDown={(event) => {
           if (event.target !== event.currentTarget || !['Enter', ' '].includes(event.key)) return;
           event.preventDefault();

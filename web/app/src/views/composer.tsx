@@ -4,7 +4,7 @@ import type { JSX, TargetedKeyboardEvent } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { attachFiles, beginEdit, cancelTarget, isEditable, setText, watchDraft } from '../composer/draft.js';
-import { isTouched, useGlobalInput } from '../composer/field.js';
+import { isTouched, useGlobalInput, useKeptFocus } from '../composer/field.js';
 import { recordingIn, startRecording } from '../composer/recording.js';
 import { sendDraft } from '../composer/send.js';
 import { Tray } from '../composer/tray.js';
@@ -23,7 +23,10 @@ import { Add, useDrops } from './attachments.js';
 import { Icon, IconButton } from './icon.js';
 import { mentionOffer } from './mentions.js';
 import { Recorder } from './recorder.js';
+import { useSettled } from './settled.js';
 import { useSuggestions } from './suggestions.js';
+
+const doubleTapMs = 500;
 
 interface Props {
   conversation: Conversation;
@@ -66,6 +69,10 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
     area.current?.focus();
   };
   useGlobalInput(area, take);
+  const keptFocus = useKeptFocus(area);
+  // The microphone takes the place of Send, so the second tap of a double tap lands on it.
+  const [sends, setSends] = useState(0);
+  const mayRecord = useSettled(doubleTapMs, [sends]) || sends === 0;
   // The text before the caret. It is empty while the field has a selection or lacks the focus.
   const [typed, setTyped] = useState('');
   const followCaret = (): void => {
@@ -91,7 +98,7 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
   };
 
   return (
-    <footer class="composer">
+    <footer class="composer" {...keptFocus}>
       {suggestions.list}
       {target !== undefined && <Target conversation={conversation} number={target} isEdit={edit !== undefined} />}
       {!edit && files.length > 0 && <Tray conversation={conversation} files={files} />}
@@ -103,6 +110,7 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
           onSubmit={(event) => {
             event.preventDefault();
             sendDraft(conversation);
+            setSends(sends + 1);
           }}
         >
           {!edit && <Add conversation={conversation} take={take} />}
@@ -130,13 +138,17 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
               <Icon name={edit ? 'check' : 'send'} />
             </button>
           ) : (
-            <IconButton
-              icon="microphone"
-              label={t.recordVoice}
-              onClick={() => {
-                startRecording(conversation);
-              }}
-            />
+            <button
+              key="record"
+              type="button"
+              class="icon-button"
+              aria-label={t.recordVoice}
+              title={t.recordVoice}
+              aria-disabled={!mayRecord}
+              onClick={() => mayRecord && startRecording(conversation)}
+            >
+              <Icon name="microphone" />
+            </button>
           )}
         </form>
       )}

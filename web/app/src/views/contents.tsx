@@ -11,10 +11,12 @@ import { FileCard } from '../media/file_card.js';
 import { attachmentsIn, kindOf, type Attachment } from '../media/kinds.js';
 import { LocationCard } from '../media/location_card.js';
 import { Photo } from '../media/photo.js';
+import { mediaTexts } from '../media/texts.js';
 import { VideoPlayer } from '../media/video_player.js';
 import { plainText } from '../plain_text.js';
 import { show } from '../place.js';
 import { attempt } from '../results/report.js';
+import { connection } from '../session.js';
 import { dropShown } from '../timeline.js';
 import { watch } from '../watch.js';
 import { Icon, IconButton } from './icon.js';
@@ -97,7 +99,7 @@ function Files({ message, content }: { message: Message; content: Extract<Conten
       </div>
       {message.state === 'sending' && (
         <div class="sending">
-          <progress aria-label={t.sendingFile} {...(progress < 0 ? {} : { value: progress })} />
+          <UploadProgress progress={progress} />
           <IconButton
             icon="close"
             label={t.cancel}
@@ -114,6 +116,11 @@ function Files({ message, content }: { message: Message; content: Extract<Conten
       {content.text && <RichText key={content.text} text={content.text} message={message} />}
     </>
   );
+}
+
+function UploadProgress({ progress }: { progress: number }): JSX.Element {
+  if (!connection.value.isOnline) return <small>{mediaTexts().waitsForConnection}</small>;
+  return <progress aria-label={texts.value.sendingFile} {...(progress < 0 ? {} : { value: progress })} />;
 }
 
 const views = { image: Photo, audio: AudioPlayer, video: VideoPlayer, file: FileCard };

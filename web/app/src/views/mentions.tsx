@@ -2,10 +2,13 @@
 import { folded, type Group, type Person } from '@chasqui/client';
 
 import { mentionTrigger } from '../composer/triggers.js';
+import { writingTexts } from '../composer/texts.js';
+import { may } from '../groups/rights.js';
 import { texts } from '../i18n.js';
 import type { Timeline } from '../timeline.js';
 import { watchNames } from '../watch.js';
 import { Face, Name } from './avatar.js';
+import { Icon } from './icon.js';
 import { suggestionsMax, type Offer } from './suggestions.js';
 
 // The people whose username or a word of whose name or nickname begins with `word`. The latest senders come first.
@@ -25,18 +28,31 @@ function matchingPeople(word: string, timeline: Timeline): Person[] {
   return [...people].filter(matches).slice(0, suggestionsMax);
 }
 
+// Comes after the people, so that Enter does not alert the whole group by accident. A member with that username wins.
+function everyoneOffer(word: string, { conversation }: Timeline, people: Person[]): Offer['suggestions'] {
+  const matches = 'everyone'.startsWith(word.toLowerCase()) && !people.some(({ handle }) => handle === 'everyone');
+  if (!matches || !may(conversation, 'mentionEveryone')) return [];
+  const view = (
+    <>
+      <span class="avatar hue-5 small" aria-hidden="true">
+        <Icon name="group" />
+      </span>
+      <span>
+        <bdi dir="ltr">@everyone</bdi> <small>{writingTexts().alertsEveryone}</small>
+      </span>
+    </>
+  );
+  return [{ text: '@everyone ', view }];
+}
+
 // `before` is the text before the caret.
 export function mentionOffer(timeline: Timeline, before: string): Offer | undefined {
   const trigger = timeline.conversation.isGroup ? mentionTrigger(before) : undefined;
   if (!trigger) return undefined;
   watchNames();
   const people = matchingPeople(trigger.word, timeline);
-  return {
-    ...trigger,
-    label: texts.value.mention,
-    status: texts.value.people(people.length),
-    isComplete: people.some(({ handle }) => handle === trigger.word.toLowerCase()),
-    suggestions: people.map((person) => ({
+  const suggestions = [
+    ...people.map((person) => ({
       text: `@${person.handle} `,
       view: (
         <>
@@ -47,5 +63,13 @@ export function mentionOffer(timeline: Timeline, before: string): Offer | undefi
         </>
       ),
     })),
+    ...everyoneOffer(trigger.word, timeline, people),
+  ];
+  return {
+    ...trigger,
+    label: texts.value.mention,
+    status: people.length > 0 ? texts.value.people(people.length) : writingTexts().alertsEveryone,
+    isComplete: suggestions.some(({ text }) => text === `@${trigger.word.toLowerCase()} `),
+    suggestions,
   };
 }

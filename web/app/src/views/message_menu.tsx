@@ -6,14 +6,12 @@ import { useState } from 'preact/hooks';
 import { details } from '../account/details.js';
 import { accountTexts } from '../account/texts.js';
 import { beginEdit, beginReply, isEditable } from '../composer/draft.js';
-import { writingTexts } from '../composer/texts.js';
 import { ifConfirmed } from '../confirm.js';
 import { mayReplyPrivately, replyPrivately } from '../contacts/reply_privately.js';
 import { contactTexts } from '../contacts/texts.js';
 import { EmojiPicker } from '../emoji/picker.js';
 import { may } from '../groups/rights.js';
 import { texts, type Texts } from '../i18n.js';
-import { reactionsOf } from '../message_details/queued_choices.js';
 import { detailTexts } from '../message_details/texts.js';
 import { unsentActions } from '../message_details/unsent_actions.js';
 import { isErased } from '../message_lookup.js';
@@ -25,23 +23,18 @@ import { save } from '../pictures.js';
 import { attempt, tell } from '../results/report.js';
 import { useMessage } from '../watch.js';
 import { closeSheet, Dialog } from './dialog.js';
-import { Icon, type IconName } from './icon.js';
+import type { IconName } from './icon.js';
 import { MenuAction } from './menu_action.js';
 import { MenuSubject } from './menu_subject.js';
 import { isPinned } from './pins.js';
+import { acceptsActions, ReactionRow, toggleReaction } from './reaction_row.js';
 
 const subjectId = 'menu-subject';
-const signs = ['👍', '❤️', '😂', '😮', '😢', '🙏', '🎉'];
 
 interface Action {
   icon: IconName;
   label: string;
   run: () => void;
-}
-
-// Replies, reactions, edits and pins need an accepted message in a conversation in which the user may send.
-function acceptsActions(message: Message): boolean {
-  return message.number !== undefined && !isErased(message) && may(message.conversation, 'send');
 }
 
 function actionsOf(message: Message, selectedText: string, t: Texts): Action[] {
@@ -143,14 +136,11 @@ export function MessageMenu({
 }: Extract<Sheet, { kind: 'message' }>): JSX.Element {
   const t = texts.value;
   useMessage(message);
-  const own = reactionsOf(message).find(({ from }) => from === message.conversation.account.me)?.text;
   const [isPicking, setPicking] = useState(false);
   const react = (emoji: string): void => {
-    attempt(message.react(emoji === own ? '' : emoji));
+    toggleReaction(message, emoji);
     closeSheet();
   };
-  // The user's reaction is always offered, so that one press removes it.
-  const offered = own && !signs.includes(own) ? [...signs.slice(0, -1), own] : signs;
   const onlyReacts = isForReaction && acceptsActions(message);
   const subject = <MenuSubject id={subjectId} message={message} at={at} />;
   if (isPicking)
@@ -163,23 +153,7 @@ export function MessageMenu({
   return (
     <Dialog title={onlyReacts ? t.react : t.more} kind="menu of-message" describedBy={subjectId}>
       {subject}
-      {acceptsActions(message) && (
-        <div class="signs" role="group" aria-label={t.react}>
-          {offered.map((sign) => (
-            <button key={sign} type="button" aria-pressed={sign === own} onClick={() => react(sign)}>
-              {sign}
-            </button>
-          ))}
-          <button
-            type="button"
-            aria-label={writingTexts().otherReaction}
-            title={writingTexts().otherReaction}
-            onClick={() => setPicking(true)}
-          >
-            <Icon name="plus" />
-          </button>
-        </div>
-      )}
+      {acceptsActions(message) && <ReactionRow message={message} react={react} showAll={() => setPicking(true)} />}
       {!onlyReacts && (
         <ul class="actions">
           {actionsOf(message, selectedText, t).map((item) => (

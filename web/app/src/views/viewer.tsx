@@ -12,14 +12,12 @@ import { neighbourOf, photosIn, type Position } from '../media/gallery.js';
 import type { Direction } from '../media/history.js';
 import { useThumbnail } from '../media/hooks.js';
 import type { Attachment } from '../media/kinds.js';
-import { useSource } from '../media/source.js';
+import { useSource, type Source } from '../media/source.js';
 import { mediaTexts } from '../media/texts.js';
+import { ViewerActions } from '../media/viewer_actions.js';
 import { Zoom } from '../media/zoom.js';
 import { useZoomKeys, ZoomButtons } from '../media/zoom_controls.js';
 import { nameOf } from '../people.js';
-import { save } from '../pictures.js';
-import { show } from '../place.js';
-import { readingTexts } from '../reading/texts.js';
 import { attempt } from '../results/report.js';
 import { fullTime } from '../times.js';
 import { useMessage } from '../watch.js';
@@ -49,6 +47,7 @@ export function Viewer(first: { message: Message; place: number }): JSX.Element 
   const hasNext = useHasNeighbour(position.value, 1);
   const photos = photosIn(message);
   const photo = photos.find((one) => one.index === index);
+  const source = useSource(position.value);
   useEffect(() => {
     if (!photo) closeSheet(); // It was deleted or has expired.
   }, [photo === undefined]);
@@ -57,32 +56,25 @@ export function Viewer(first: { message: Message; place: number }): JSX.Element 
   const sender = message.isMine ? texts.value.you : nameOf(message.from);
   return (
     <Dialog title={`${sender}, ${fullTime(message.time)}`} kind="lightbox">
-      <Stage photo={photo} zoom={zoom} />
+      <Stage photo={photo} source={source} zoom={zoom} />
       <MediaButton icon="previous" label={t.previous} isDisabled={!hasPrevious} onClick={() => step(-1)} />
       <MediaButton icon="next" label={t.next} isDisabled={!hasNext} onClick={() => step(1)} />
-      <div class="lightbox-bar">
+      <div class="lightbox-bar has-actions">
         <p aria-live="polite">
           {photos.length > 1 && <small>{t.positionOf(String(photos.indexOf(photo) + 1), String(photos.length))}</small>}
           <bdi>{stripFormatting(message.text) || photo.file.name}</bdi>
         </p>
         <ZoomButtons zoom={zoom} />
-        <MediaButton
-          icon="chat"
-          label={readingTexts().showInChat}
-          onClick={() => show(message.conversation, message.number)}
-        />
-        <MediaButton
-          icon="download"
-          label={texts.value.saveFile}
-          onClick={() => attempt(save(message, index, photo.file.name))}
-        />
+        <ViewerActions photo={photo} source={source} />
       </div>
     </Dialog>
   );
 }
 
-function Stage({ photo, zoom }: { photo: Attachment; zoom: Zoom }): JSX.Element {
-  const source = useSource(photo);
+function Stage({ photo, source, zoom }: { photo: Attachment; source: Source; zoom: Zoom }): JSX.Element {
+  // A rendition that the device already has stands in for the photo, also offline.
+  const small = useSource(photo, photo.file.rendition !== undefined, { isSmall: true, downloadBytesMax: 0 }).loaded
+    .value;
   const thumbnail = useThumbnail(photo);
   const problem = source.problem.value;
   const loaded = problem ? undefined : source.loaded.value;
@@ -100,6 +92,8 @@ function Stage({ photo, zoom }: { photo: Attachment; zoom: Zoom }): JSX.Element 
           onLoad={zoom.onLoad}
           onError={source.onError}
         />
+      ) : small ? (
+        <img src={small.url} alt={photo.file.name} class="is-small" style={style} draggable={false} />
       ) : (
         thumbnail && <img src={thumbnail} alt="" class="is-preview" style={style} draggable={false} />
       )}

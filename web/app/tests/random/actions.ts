@@ -49,7 +49,7 @@ export class Actions extends Driver implements Record<keyof typeof weights, () =
     const { text, files, replyTo, edit } = chat.draft;
     if (!edit && !text && files.length === 0) return false;
     await this.focusField();
-    await this.scene.page.keyboard.press('Enter');
+    await this.pressSend();
     if (edit) {
       model.edit(edit.item, edit.text);
       chat.draft.edit = undefined;

@@ -1,4 +1,6 @@
 // The steps that the actions of the random-action test are made of.
+import assert from 'node:assert/strict';
+
 import type { Account, Conversation } from '@chasqui/client';
 
 import type { HttpProxy } from '../../../../tests/harness/proxy/http_proxy.mjs';
@@ -6,6 +8,7 @@ import { texts, type Texts } from '../../src/i18n.js';
 import type { SettingsPage } from '../../src/settings/texts.js';
 import type { Scene } from '../scene.js';
 import { sea } from '../sea.js';
+import { longPress } from '../touch_screen.js';
 import { Alerts } from './alerts.js';
 import { checkScreen, eventually } from './checks.js';
 import { newItem, newLine, type Chat, type Item, type Model } from './model.js';
@@ -26,6 +29,7 @@ export class Driver {
     readonly model: Model,
     readonly proxy: HttpProxy,
     readonly carla: Account, // She comes and goes in the group, and never writes.
+    readonly hasTouch: boolean,
   ) {
     this.alerts = new Alerts(scene.page, model);
     this.refusals = new Refusals(scene.page);
@@ -111,7 +115,9 @@ export class Driver {
     const chat = this.model.open;
     const item = this.recent(chat, isWanted);
     if (!chat || !item) return false;
-    await this.click(`[data-number="${String(item.remote?.number)}"] .bubble`, '', 'contextmenu');
+    const bubble = `[data-number="${String(item.remote?.number)}"] .bubble`;
+    if (this.hasTouch) await longPress(this.scene.page.locator(bubble));
+    else await this.click(bubble, '', 'contextmenu');
     await this.click('.actions button', label);
     await then(chat, item);
   }
@@ -126,6 +132,13 @@ export class Driver {
       field?.focus();
       field?.setSelectionRange(field.value.length, field.value.length);
     });
+  }
+  // The field must have the focus.
+  async pressSend(): Promise<void> {
+    const { page } = this.scene;
+    if (!this.hasTouch) return page.keyboard.press('Enter');
+    await page.locator('.composer .send').tap();
+    assert.equal(await page.evaluate(() => document.activeElement?.tagName), 'TEXTAREA', 'the keyboard has closed');
   }
   openSettings(name?: SettingsPage): Promise<void> {
     return this.scene.ana.openSettings(name, (selector) => this.click(selector));

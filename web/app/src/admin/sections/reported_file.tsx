@@ -8,7 +8,20 @@ import { fetchOnce, send } from '../api.js';
 import { bytes, errorText } from '../format.js';
 import type { Attachment } from '../types.js';
 
+// The sender chooses a photo's rendition, which is what the chat has shown. It can differ from the photo.
 export function ReportedFile({ reportId, file }: { reportId: string; file: Attachment }): JSX.Element {
+  const name = `Small version of ${file.name || 'the photo'}`;
+  return (
+    <>
+      <OneFile reportId={reportId} file={file} />
+      {file.rendition_url && (
+        <OneFile reportId={reportId} file={{ name, type: 'image/jpeg', url: file.rendition_url }} />
+      )}
+    </>
+  );
+}
+
+function OneFile({ reportId, file }: { reportId: string; file: Partial<Attachment> }): JSX.Element {
   const [{ url, error, isBusy }, setState] = useState<{ url?: string; error?: string; isBusy?: boolean }>({});
   const [download] = useState(() => new AbortController());
   const link = useRef<HTMLAnchorElement>(null);
@@ -44,7 +57,7 @@ export function ReportedFile({ reportId, file }: { reportId: string; file: Attac
         <Icon name="file" />
         <span>
           <bdi>{name}</bdi>
-          <small>{bytes(file.size_bytes)}</small>
+          {file.size_bytes !== undefined && <small>{bytes(file.size_bytes)}</small>}
         </span>
         {url ? (
           <a ref={link} class="button" href={url} download={name} aria-label={`Download ${name}`}>
