@@ -27,7 +27,7 @@ test('a_report_shows_its_text_verbatim_and_its_files_on_request', async () => {
   const eva = await server.register('eva');
   await beto.api.call('POST', '/v1/messages', { body: { to: 'eva', text: 'not reported' } });
   const files = [
-    { data: photo(), name: 'hills.jpg' },
+    { data: photo(), name: 'hills.jpg', rendition: new Blob([new Uint8Array(photo('240x160', 90))]) },
     { data: video('mp4', 1), name: 'clip.mp4' },
     { data: recording(1), name: 'voice.webm', type: 'audio/webm' },
     { data: Buffer.from(markup), name: 'page.html', type: 'text/html' },
@@ -50,6 +50,8 @@ test('a_report_shows_its_text_verbatim_and_its_files_on_request', async () => {
   assert.equal(await page.locator('main img').count(), 0);
   for (const name of ['hills.jpg', 'clip.mp4', 'voice.webm']) await ana.click(`Show ${name}`);
   await until(() => page.getByAltText('hills.jpg').evaluate((image: HTMLImageElement) => image.naturalWidth === 480));
+  await ana.click('Show Small version of hills.jpg');
+  await until(() => page.getByAltText('Small version').evaluate((image: HTMLImageElement) => image.naturalWidth === 240));
   for (const tag of ['video', 'audio'])
     await until(() => page.locator(tag).evaluate((player: HTMLMediaElement) => player.readyState > 0));
   const [download] = await Promise.all([page.waitForEvent('download'), ana.click('Download page.html')]);

@@ -57,7 +57,8 @@ export function allEntries(): Entry[] {
 export function entryOf(message: Message): Entry | undefined {
   const isSame = ({ conversation, outboxSeq }: Entry): boolean =>
     conversation === message.conversation.id && outboxSeq !== undefined && outboxSeq === message.outboxSeq;
-  return entries.get(tracked.get(message) ?? '') ?? allEntries().find(isSame);
+  const id = tracked.get(message);
+  return id === undefined ? allEntries().find(isSame) : entries.get(id);
 }
 // Calls `listener` now and whenever an entry changes. Returns a function that unsubscribes.
 export function onEntries(listener: () => void): () => void {

@@ -40,7 +40,9 @@ export async function locate(
   message: Message,
   index: number,
 ): Promise<{ data: Blob; rendition?: Blob | undefined } | { holder: Message; file: SharedFile }> {
-  const { forwardOf, files } = entryOf(message) ?? {};
+  const entry = entryOf(message);
+  // A failed entry stays until the user discards it, and a renewed device can use its outboxSeq again.
+  const { forwardOf, files } = entry && entry.failure === undefined ? entry : {};
   if (forwardOf && message.number === undefined) return locate(await originalOf(forwardOf), index);
   // The outbox deletes the file once it is in the cache.
   const unsent = files?.[index] && (await preparedFile(files[index]).catch(() => undefined));

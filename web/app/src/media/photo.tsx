@@ -29,6 +29,7 @@ export function Photo(attachment: Attachment): JSX.Element {
         class="picture"
         aria-label={`${texts.value.picture}: ${file.name}`}
         onClick={() => {
+          source.askFor(); // The viewer downloads it anyway.
           sheet.value = { kind: 'picture', message, place: index };
         }}
       >
