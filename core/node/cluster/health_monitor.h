@@ -43,6 +43,8 @@ class HealthMonitor {
   [[nodiscard]] Duration sync_time(NodeId node) const;  // lately; zero if it is unknown
   [[nodiscard]] Duration fastest_peer_sync() const;     // likewise
   [[nodiscard]] bool is_slow() const { return own_.is_slow(); }
+  // False from the end of a probation on, while the node takes its shards back.
+  [[nodiscard]] bool withholds_all_shards() const { return own_.withheld_percent() == 100; }
   void report(NodePerformance& performance) const;
   void check_invariants() const;
 

@@ -296,7 +296,7 @@ bool Leadership::can_take_over(Now now, const Shard& shard, NodeId node) const {
 // Returns the most willing replica, if it is more willing than this one. Equally willing ones take turns.
 NodeId Leadership::faster_leader(Now now, const Shard& shard, std::vector<NodeId> replicas) const {
   NodeId best = config_.node;
-  if (health_.willingness(best, shard.id) == Willingness::Willing) return NodeId();
+  if (!health_.withholds_all_shards()) return NodeId();  // A node that has recovered keeps what it still leads.
   std::ranges::sort(replicas);
   if (handovers_ % 2 == 0) std::ranges::reverse(replicas);
   // If a round trip exceeds the election timeout, no replica responds in time, but each can still take over.
