@@ -36,6 +36,7 @@ function widerWords(act: string): Words {
 
 export function refusalText({ act, code, message }: Pick<ChasquiError, 'act' | 'code' | 'message'>): string {
   const { refusals, didNotWork } = texts.value;
+  if (act === 'storage' && code === 'RESOURCE_EXHAUSTED') return texts.value.browserRefusals.QuotaExceededError;
   const ofAct = refusals as Record<string, Words | undefined>;
   return ofAct[act]?.[code] ?? widerWords(act)[code] ?? (refusals.any as Words)[code] ?? didNotWork(message);
 }

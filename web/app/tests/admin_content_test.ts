@@ -51,7 +51,9 @@ test('a_report_shows_its_text_verbatim_and_its_files_on_request', async () => {
   for (const name of ['hills.jpg', 'clip.mp4', 'voice.webm']) await ana.click(`Show ${name}`);
   await until(() => page.getByAltText('hills.jpg').evaluate((image: HTMLImageElement) => image.naturalWidth === 480));
   await ana.click('Show Small version of hills.jpg');
-  await until(() => page.getByAltText('Small version').evaluate((image: HTMLImageElement) => image.naturalWidth === 240));
+  await until(() =>
+    page.getByAltText('Small version').evaluate((image: HTMLImageElement) => image.naturalWidth === 240),
+  );
   for (const tag of ['video', 'audio'])
     await until(() => page.locator(tag).evaluate((player: HTMLMediaElement) => player.readyState > 0));
   const [download] = await Promise.all([page.waitForEvent('download'), ana.click('Download page.html')]);

@@ -5,9 +5,9 @@ import type { ServerResponse } from 'node:http';
 import { after, before, test } from 'node:test';
 
 import type { FileDetails, Message } from '@chasqui/client';
-import type { Browser, Locator, Page } from 'playwright-core';
+import type { Browser, BrowserContext, Locator, Page, WebSocketRoute } from 'playwright-core';
 
-import { HttpProxy } from '../../../tests/harness/proxy/http_proxy.mjs';
+import { HttpProxy, type Seen } from '../../../tests/harness/proxy/http_proxy.mjs';
 import { Server } from '../../sdk/tests/server.js';
 import { hasWidth } from './media_chat.js';
 import { cameraPhoto, cornerColours, detailedPhoto, location, photo } from './media_files.js';
@@ -17,6 +17,7 @@ import { cachedSizes, limitQuota } from './touch_screen.js';
 
 const large = detailedPhoto(1); // 2,000 pixels wide
 const small = new Blob([new Uint8Array(photo('400x300'))], { type: 'image/jpeg' });
+const sockets: WebSocketRoute[] = [];
 let server: Server;
 let proxy: HttpProxy;
 let browser: Browser;
@@ -26,7 +27,9 @@ let page: Page;
 before(async () => {
   [server, browser] = await Promise.all([Server.start({ 'limits.profile': 'bench' }), openBrowser()]);
   proxy = await HttpProxy.start(server.url);
-  scene = await Scene.create(server, browser, { ...phone, url: proxy.url });
+  const prepare = (context: BrowserContext): Promise<void> =>
+    context.routeWebSocket(/./, (socket) => sockets.push(socket, socket.connectToServer()));
+  scene = await Scene.create(server, browser, { ...phone, url: proxy.url, prepare });
   ({ page } = scene);
   await scene.open('beto');
 });
@@ -115,6 +118,31 @@ test('a_refused_rendition_does_not_refuse_the_message', async () => {
   const [file] = (await send('refused.jpg', detailedPhoto(2))).files;
   assert.equal(file?.rendition, undefined);
   assert.equal(uploads, 2);
+  proxy.clear();
+});
+
+test('a_rendition_that_stays_unavailable_only_delays_the_message', async () => {
+  const isSmall = ({ method, headers }: Seen): boolean =>
+    method === 'POST' && Number(headers['upload-length']) < 60_000;
+  proxy.rule = (seen) => (isSmall(seen) ? 503 : undefined);
+  assert.equal((await send('delayed.jpg', detailedPhoto(7))).files[0]?.rendition, undefined);
+  proxy.clear();
+});
+
+test('transfers_that_a_change_of_network_has_silenced_resume_with_the_connection', async () => {
+  const silenced = new Set<string>();
+  proxy.rule = ({ method, url }) => {
+    if (!['PATCH', 'GET'].includes(method) || !/^\/v1\/(uploads|files)/.test(url) || silenced.has(method))
+      return undefined;
+    silenced.add(method);
+    return () => undefined; // It never responds.
+  };
+  await receive('down.jpg', { data: detailedPhoto(8) });
+  const sent = send('up.jpg', detailedPhoto(9));
+  await until(() => silenced.size === 2);
+  for (const socket of sockets) await socket.close();
+  assert.ok((await sent).files[0]?.rendition);
+  await showsWidth('down.jpg', 2_000);
   proxy.clear();
 });
 
@@ -244,4 +272,13 @@ test('photos_that_are_on_the_screen_make_room_for_a_draft_and_for_messages', asy
   }
   await page.reload();
   await sendDraft('room.txt');
+});
+
+test('a_file_that_exceeds_the_storage_names_that_cause', async () => {
+  await limitQuota(page, 6e6);
+  await page.reload();
+  await page.waitForTimeout(31_000); // Chromium remembers the free space for that long.
+  await scene.attach('huge.bin', Buffer.alloc(40e6, 1), 'application/octet-stream');
+  await scene.ana.click('Send');
+  await page.locator('.unsent').getByText('Browser storage is full').waitFor();
 });

@@ -82,6 +82,28 @@ test('the_header_the_composer_and_dialogs_stay_above_a_keyboard_that_only_covers
   assert.deepEqual(await edgesOf('.chat'), [0, 780]);
 });
 
+test('the_field_and_its_popups_fit_above_the_keyboard_of_a_small_phone', async () => {
+  await page.setViewportSize({ width: 320, height: 300 });
+  await longPress(scene.bubble('twice'));
+  await button('Reply').tap();
+  await scene.attach('a.jpg', photo(), 'image/jpeg');
+  const isWhollyVisible = async (selector: string): Promise<void> => {
+    const [top = 0, bottom = 0] = await edgesOf(selector);
+    await scene.ana.picture(`small_phone_${selector.replace(/\W/g, '')}`);
+    assert.ok(top >= 0 && bottom <= 300 && bottom - top > 30, `${selector} is at ${String([top, bottom])}`);
+  };
+  await button('Emoji').tap();
+  await page.locator('emoji-picker [role=menuitem]').first().waitFor();
+  await isWhollyVisible('.emoji-frame');
+  await button('Emoji').tap();
+  await scene.ana.field.fill('a\nb\nc\nd\ne\nf\n');
+  await page.keyboard.type(':cat');
+  await isWhollyVisible('.offered');
+  await isWhollyVisible('.composer .send');
+  await page.setViewportSize(phone.viewport ?? assert.fail());
+  await button('Send').tap();
+});
+
 test('a_long_press_opens_the_menu_of_every_kind_of_message', async () => {
   const files = {
     '.picture': { name: 'a.jpg', type: 'image/jpeg', data: photo() },
@@ -94,6 +116,7 @@ test('a_long_press_opens_the_menu_of_every_kind_of_message', async () => {
   );
   for (const [part, send] of [
     ...senders,
+    ['.text a', () => scene.direct.send('https://chasqui.example/')] as const,
     ['.poll label', () => scene.direct.sendPoll({ question: 'When?', options: ['now', 'later'] })] as const,
   ]) {
     const { number } = await send().until('accepted');
@@ -170,6 +193,7 @@ test('everyone_is_suggested_only_to_those_who_may_mention_everyone', async () =>
   await page.getByRole('option', { name: /@everyone/ }).tap();
   await button('Send').tap();
   assert.ok((await scene.betoGets('@everyone')).mentionsEveryone);
+  await page.locator('.bubble .mention', { hasText: '@everyone' }).waitFor();
 });
 
 test('screens', async () => {

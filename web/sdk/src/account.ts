@@ -15,6 +15,7 @@ import {
   type ServerSettings,
 } from './accounts/anonymous_api.js';
 import { directId, idBytes, isGroup, otherOf } from './base/bytes.js';
+import { LineChanges } from './net/line_changes.js';
 import type { Call } from './calls/call.js';
 import { CallTracker } from './calls/call_tracker.js';
 import { ChatList, type ChatListOptions } from './chat/chat_list.js';
@@ -96,6 +97,7 @@ export class Account extends Emitter<AccountEvents> {
    */
   readonly facts: Facts = new Facts(this, (key, fact) => this.#onFact(key, fact));
   readonly core: Core; // internal
+  readonly line = new LineChanges(); // internal
   readonly #store: string;
   readonly #holder: Holder;
   readonly #listening = new AbortController();
@@ -168,6 +170,7 @@ export class Account extends Emitter<AccountEvents> {
     this.#serverAheadMs = overview.serverAheadMs ?? 0;
     for (const restore of overview.restores ?? []) this.restores.add(restore);
     this.#take(overview);
+    this.line.see(overview.isOnline);
     // An older tab that holds the store cannot check. Its timeouts notice a dead connection later.
     const check = (): void => void holder.ask('checkConnection', undefined).catch(() => undefined);
     platform.onNetworkChange?.(check, this.#listening.signal);
@@ -895,6 +898,7 @@ export class Account extends Emitter<AccountEvents> {
   #onConnection(connection: AccountEvents['connection']): void {
     const hasSynced = connection.isSynced && !this.isSynced;
     this.#connection = connection;
+    this.line.see(connection.isOnline);
     this.facts.checkSoon();
     if (hasSynced) for (const view of this.views.of()) view.onSynced();
     void this.emit('connection', connection);

@@ -1,6 +1,6 @@
 // Directs typing and pasting to the composer's text field, unless another control or a dialog needs them.
 import type { DOMAttributes, RefObject } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect } from 'preact/hooks';
 
 import { topModal } from '../covers.js';
 
@@ -68,16 +68,17 @@ export function useGlobalInput(field: RefObject<HTMLTextAreaElement | null>, att
 
 // Returns handlers that leave the focus in the field when a control beside it is pressed, because a phone closes its
 // keyboard with the focus. Another text field, such as the emoji search, still takes it.
-export function useKeptFocus(field: RefObject<HTMLTextAreaElement | null>): DOMAttributes<HTMLElement> {
-  const hadFocus = useRef(false);
+export function focusKeepers(field: RefObject<HTMLTextAreaElement | null>): DOMAttributes<HTMLElement> {
   return {
     onMouseDown(event) {
-      hadFocus.current = document.activeElement === field.current && !comesFrom(event, usesText);
-      if (hadFocus.current) event.preventDefault();
+      if (document.activeElement === field.current && !comesFrom(event, usesText)) event.preventDefault();
     },
-    onFocusIn(event) {
-      if (hadFocus.current && comesFrom(event, '[type=checkbox]')) field.current?.focus(); // Its label has taken it.
+    // A label would focus its checkbox.
+    onClick(event) {
+      const { target } = event;
+      if (!(target instanceof HTMLLabelElement) || document.activeElement !== field.current) return;
+      event.preventDefault();
+      target.control?.click();
     },
-    onKeyDown: () => (hadFocus.current = false),
   };
 }

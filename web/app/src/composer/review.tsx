@@ -19,7 +19,7 @@ import { closeSheet, Dialog, isRepeatedClick } from '../views/dialog.js';
 import { Icon, IconButton } from '../views/icon.js';
 import { attachmentTexts } from './attachment_texts.js';
 import { removeFile, setText, watchDraft } from './draft.js';
-import { useKeptFocus } from './field.js';
+import { focusKeepers } from './field.js';
 import { useDraftFile } from './file_hooks.js';
 import type { DraftFile } from './files.js';
 import { sendDraft } from './send.js';
@@ -44,7 +44,7 @@ export function Review({ conversation, fileId }: { conversation: Conversation; f
   const zoom = useMemo(() => new Zoom(stepToSide), []);
   useZoomKeys(zoom, stepToSide);
   const caption = useRef<HTMLTextAreaElement>(null);
-  const keptFocus = useKeptFocus(caption);
+  const keptFocus = focusKeepers(caption);
   useEffect(() => (file ? zoom.reset() : closeSheet()), [file?.id]);
   if (!file) return null;
 

@@ -12,8 +12,9 @@ import { EmojiPicker } from './picker.js';
 export function EmojiButton({ field }: { field: RefObject<HTMLTextAreaElement | null> }): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   const frame = useRef<HTMLDivElement>(null);
+  const hadKeyboard = useRef(false); // Otherwise, focusing the field on a phone would open one.
   const returnFocus = (): void => {
-    if (!isTouched.matches) field.current?.focus();
+    if (!isTouched.matches || hadKeyboard.current) field.current?.focus();
   };
   const close = (): void => {
     setOpen(false);
@@ -52,7 +53,11 @@ export function EmojiButton({ field }: { field: RefObject<HTMLTextAreaElement | 
         aria-label={label}
         title={label}
         aria-expanded={isOpen}
-        onClick={() => setOpen(!isOpen)}
+        onClick={() => {
+          if (isOpen) return close();
+          hadKeyboard.current = document.activeElement === field.current;
+          setOpen(true);
+        }}
       >
         <Icon name="smile" />
       </button>

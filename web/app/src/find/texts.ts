@@ -47,6 +47,7 @@ const en = {
   serverIncomplete: 'This list may be incomplete, because the server could not search all messages. Try again later.',
 
   forwardLimit: (count: number): string => `Choose up to ${String(count)} chats.`,
+  forwardsAll: (count: number): string => `All ${String(count)} files of this message are forwarded.`,
   forwardOnce: 'A message that was forwarded many times can go to only one chat at a time.',
   chosenChats: 'Selected chats',
   forwarding: 'Sending…',
@@ -100,6 +101,7 @@ const es: typeof en = {
   serverIncomplete: 'Puede que falten mensajes porque el servidor no pudo buscar en todos. Inténtalo más tarde.',
 
   forwardLimit: (count) => `Elige hasta ${String(count)} chats.`,
+  forwardsAll: (count) => `Se reenvían los ${String(count)} archivos de este mensaje.`,
   forwardOnce: 'Un mensaje reenviado muchas veces solo puede enviarse a un chat a la vez.',
   chosenChats: 'Chats seleccionados',
   forwarding: 'Enviando…',
@@ -153,6 +155,7 @@ const ar: typeof en = {
   serverIncomplete: 'قد تكون القائمة ناقصة لأن الخادم لم يتمكن من البحث في كل الرسائل. حاول لاحقًا.',
 
   forwardLimit: (count) => arCount(count, { other: 'اختر حتى # دردشات.' }),
+  forwardsAll: (count) => `يُعاد توجيه كل ملفات هذه الرسالة (${String(count)}).`,
   forwardOnce: 'الرسالة التي أُعيد توجيهها مرات عديدة تُرسل إلى دردشة واحدة فقط في كل مرة.',
   chosenChats: 'الدردشات المحددة',
   forwarding: 'جارٍ الإرسال…',

@@ -8,23 +8,22 @@ let press: { x: number; y: number; timer: ReturnType<typeof setTimeout>; isLong?
 
 const cancel = (): void => clearTimeout(press?.timer);
 
-// The browser keeps its own menu on descendants that match `exempt`.
+// For a mouse, the browser keeps its own menu on descendants that match `exempt`.
 export function contextMenuHandlers<Target extends HTMLElement>(
   open: (element: HTMLElement) => void,
   exempt?: string,
 ): DOMAttributes<Target> {
-  const isExempt = (target: EventTarget | null): boolean => Boolean(exempt && (target as Element).closest(exempt));
   return {
     onContextMenu(event) {
-      if (isExempt(event.target)) return;
+      if (exempt && !press && (event.target as Element).closest(exempt)) return;
       event.preventDefault();
       cancel();
       open(event.currentTarget);
     },
-    onPointerDown({ pointerType, isPrimary, clientX: x, clientY: y, currentTarget, target }) {
+    onPointerDown({ pointerType, isPrimary, clientX: x, clientY: y, currentTarget }) {
       cancel();
       press = undefined;
-      if (pointerType === 'mouse' || !isPrimary || isExempt(target)) return;
+      if (pointerType === 'mouse' || !isPrimary) return;
       const timer = setTimeout(() => {
         press = { x, y, timer, isLong: true };
         if (currentTarget.isConnected) open(currentTarget);

@@ -38,9 +38,6 @@ const signs =
 // These characters can move the end of a line to its other side, where no space is reserved for the time.
 const directionOverrides = /[\u202a-\u202e\u2066-\u2068]/;
 
-// A link has the browser's menu, and holding a slider seeks.
-const hasOwnMenu = 'a:not(.link-card), input[type=range]:active';
-
 // `pressed` is the bubble or a button beside it. The menu keeps clear of both.
 function openMenu(message: Message, pressed: Element, isForReaction = false): void {
   const line = pressed.closest('.line') ?? pressed;
@@ -101,7 +98,7 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
           const isOther = (event.target as Element).closest('a, button, input, label, audio, video');
           if (isTouched.matches && !isOther && !getSelection()?.toString()) openMenu(message, event.currentTarget);
         }}
-        {...contextMenuHandlers((bubble) => openMenu(message, bubble), hasOwnMenu)}
+        {...contextMenuHandlers((bubble) => openMenu(message, bubble), 'a:not(.link-card)')}
         onKeyDown={(event) => {
           if (event.target !== event.currentTarget || !['Enter', ' '].includes(event.key)) return;
           event.preventDefault();

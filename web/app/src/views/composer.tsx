@@ -4,7 +4,7 @@ import type { JSX, TargetedKeyboardEvent } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { attachFiles, beginEdit, cancelTarget, isEditable, setText, watchDraft } from '../composer/draft.js';
-import { isTouched, useGlobalInput, useKeptFocus } from '../composer/field.js';
+import { isTouched, useGlobalInput, focusKeepers } from '../composer/field.js';
 import { recordingIn, startRecording } from '../composer/recording.js';
 import { sendDraft } from '../composer/send.js';
 import { Tray } from '../composer/tray.js';
@@ -69,7 +69,7 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
     area.current?.focus();
   };
   useGlobalInput(area, take);
-  const keptFocus = useKeptFocus(area);
+  const keptFocus = focusKeepers(area);
   // The microphone takes the place of Send, so the second tap of a double tap lands on it.
   const [sends, setSends] = useState(0);
   const mayRecord = useSettled(doubleTapMs, [sends]) || sends === 0;
@@ -99,7 +99,6 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
 
   return (
     <footer class="composer" {...keptFocus}>
-      {suggestions.list}
       {target !== undefined && <Target conversation={conversation} number={target} isEdit={edit !== undefined} />}
       {!edit && files.length > 0 && <Tray conversation={conversation} files={files} />}
       {!isRecording && <DraftPreview conversation={conversation} />}
@@ -113,6 +112,7 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
             setSends(sends + 1);
           }}
         >
+          {suggestions.list}
           {!edit && <Add conversation={conversation} take={take} />}
           <EmojiButton field={area} />
           <textarea

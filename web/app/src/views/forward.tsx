@@ -32,6 +32,7 @@ export function Forward({ message, close }: { message: Message | Message[]; clos
   const [copies, setCopies] = useState<Copy[]>();
   const isViral = messages.some(({ forwards }) => forwards >= viralForwards);
   const limit = isViral ? findTexts().forwardOnce : findTexts().forwardLimit(targetsMax);
+  const fileCount = messages.length === 1 ? (messages[0]?.files.length ?? 0) : 0; // The viewer shows only one.
 
   const toggle = (chat: Conversation): void => {
     if (chosen.includes(chat)) return setChosen(chosen.filter((one) => one !== chat));
@@ -73,7 +74,10 @@ export function Forward({ message, close }: { message: Message | Message[]; clos
           </ul>
         )}
         <p class="setting">
-          <small>{limit}</small>
+          <small>
+            {fileCount > 1 && `${findTexts().forwardsAll(fileCount)} `}
+            {limit}
+          </small>
           <button type="button" class="button main" disabled={chosen.length === 0} onClick={send}>
             <Icon name="send" /> {t.send}
           </button>

@@ -65,7 +65,7 @@ function actionsOf(message: Message, selectedText: string, t: Texts): Action[] {
     [
       content.kind === 'files',
       {
-        icon: 'down',
+        icon: 'download',
         label: t.saveFile,
         run: () => {
           if (content.kind === 'files')

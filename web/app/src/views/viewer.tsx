@@ -19,6 +19,7 @@ import { Zoom } from '../media/zoom.js';
 import { useZoomKeys, ZoomButtons } from '../media/zoom_controls.js';
 import { nameOf } from '../people.js';
 import { attempt } from '../results/report.js';
+import { connection } from '../session.js';
 import { fullTime } from '../times.js';
 import { useMessage } from '../watch.js';
 import { closeSheet, Dialog } from './dialog.js';
@@ -97,10 +98,15 @@ function Stage({ photo, source, zoom }: { photo: Attachment; source: Source; zoo
       ) : (
         thumbnail && <img src={thumbnail} alt="" class="is-preview" style={style} draggable={false} />
       )}
-      {!loaded && !problem && <span class="media-spinner" />}
+      {!loaded && !problem && <Loading />}
       <Problem source={source} />
     </div>
   );
+}
+
+function Loading(): JSX.Element {
+  if (connection.value.isOnline) return <span class="media-spinner" />;
+  return <p class="media-problem is-waiting">{mediaTexts().waitsForConnection}</p>;
 }
 
 function useHasNeighbour(position: Position, direction: Direction): boolean {

@@ -376,6 +376,7 @@ export class Conversation extends ChatControls {
       link: (hash, direct = false, failedUrl) =>
         this.host.ask('link', { conversation: this.id, seq: number, hash, direct, failedUrl }),
       core: () => this.host.core,
+      line: this.host.line,
     };
   }
   async receiptsOf(seq: number): Promise<{ person: Person; delivered?: Date; read?: Date }[]> {
@@ -516,7 +517,9 @@ export class Conversation extends ChatControls {
       return;
     }
     message.place(seq, timeMs, this.#remarksOf(seq));
-    if (timeMs === 0) void Promise.allSettled([this.#fetchEvent(seq)]).then(() => message.changed());
+    // Only the event says whether the server has granted a mention of everyone.
+    if (timeMs === 0 || message.payload.mentionsEveryone)
+      void Promise.allSettled([this.#fetchEvent(seq)]).then(() => message.changed());
     message.reach('accepted');
     this.#keep(seq, message);
   }

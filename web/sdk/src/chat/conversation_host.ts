@@ -9,6 +9,7 @@ import type { Parents } from './parents.js';
 import type { Person } from '../people/person.js';
 import type { RestoreLog } from '../restore/restore_log.js';
 import type { Views } from './views.js';
+import type { LineChanges } from '../net/line_changes.js';
 
 export interface Draft extends Omit<Parameters<Operations['send']>[0], 'conversation' | 'key' | 'files'> {
   prepareFiles: () => Attached[] | Promise<Attached[]>;
@@ -19,6 +20,7 @@ export interface ConversationHost {
   readonly userId: bigint;
   readonly deviceNumber: number;
   readonly core: Core;
+  readonly line: LineChanges;
   readonly isOnline: boolean;
   readonly isSynced: boolean;
   readonly serverTimeMs: number;

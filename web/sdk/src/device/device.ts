@@ -235,6 +235,7 @@ export class Device implements Operations, Holder {
     if (!this.#ended) await new Promise<void>((resolve) => this.#offline.push(resolve));
   }
   #tellConnection(isOnline: boolean, isSynced: boolean): void {
+    this.#transport.servers.http.line.see(isOnline);
     this.#isOnline = isOnline;
     this.#isSynced = isSynced;
     const { trouble, isWebSocketBlocked } = this.#transport;

@@ -23,11 +23,11 @@ import { sourceOf, type FileSource, type Login, type Store } from '../platform.j
 import { detachFromLost, type RestoreLog } from '../restore/restore_log.js';
 import type { Transport } from './transport.js';
 import { copyReference, parseReference, storedFiles, storedReference, type Reference } from '../files/references.js';
-import { UnreachableError } from '../net/ask.js';
 import { Uploads, type Progress } from '../files/uploads.js';
 import { within } from '../base/within.js';
 
 const offlineNamesWaitMs = 2_000; // The message is not stored before its `mentions` option is resolved.
+const renditionWaitMsMax = 15_000;
 const saidMax = 1_000;
 
 type Message = Parameters<Operations['send']>[0];
@@ -48,14 +48,6 @@ function copiesOf({ content }: Payload, { conversation, seq }: Original): string
     const reference = copyReference(conversation, seq, toHex(attachment.hash));
     attachment.hash = new Uint8Array();
     return reference;
-  });
-}
-
-// A rendition never fails its message. Only a lost connection makes the message wait for it.
-async function dropRenditionUnless(transfer: Promise<unknown>, attachment: Attachment): Promise<void> {
-  await transfer.catch((error: unknown) => {
-    if (error instanceof UnreachableError) throw error;
-    attachment.rendition = undefined;
   });
 }
 
@@ -246,7 +238,8 @@ export class Outgoing {
       if (sent.amends === place.outboxSeq && sent.conversation === place.conversation) this.refresh(sent);
     }
     const payload = this.#forget(place);
-    const hasAdditions = payload && (isAmendment || payload.content.case === 'files' || payload.mentions.length > 0);
+    const hasMentions = payload && (payload.mentions.length > 0 || payload.mentionsEveryone);
+    const hasAdditions = payload && (isAmendment || payload.content.case === 'files' || hasMentions);
     const completed = hasAdditions ? { payload: toBinary(PayloadSchema, payload) } : {};
     this.#owner.tell({ kind: 'accepted', ...place, seq, timeMs, recipientIsSuspended, ...completed });
     return payload;
@@ -337,22 +330,44 @@ export class Outgoing {
     progress: Progress,
     signal: AbortSignal,
   ): Promise<void> {
-    const upload = async (reference: string, onProgress: Progress): Promise<Pick<Attachment, 'hash' | 'sizeBytes'>> => {
+    const upload = async (
+      reference: string,
+      onProgress: Progress,
+      stop: AbortSignal,
+    ): Promise<Pick<Attachment, 'hash' | 'sizeBytes'>> => {
       const source = await this.#owner.store.openFile(reference);
       try {
-        const hash = await this.#bringBytes(conversation, source, onProgress, signal);
+        const hash = await this.#bringBytes(conversation, source, onProgress, stop);
         return { hash, sizeBytes: BigInt(source.sizeBytes) };
       } finally {
         await source.close();
       }
     };
-    Object.assign(attachment, await upload(file, progress));
+    Object.assign(attachment, await upload(file, progress, signal));
     const small = attachment.rendition;
     if (!small || rendition === undefined) return;
-    await dropRenditionUnless(
-      upload(rendition, () => undefined).then((uploaded) => Object.assign(small, uploaded)),
-      attachment,
+    await this.#bringRendition(attachment, signal, async (stop) => {
+      Object.assign(small, await upload(rendition, () => undefined, stop));
+    });
+  }
+  // A rendition never fails its message, and delays it only briefly. Without a connection, the message waits anyway.
+  async #bringRendition(
+    attachment: Attachment,
+    signal: AbortSignal,
+    transfer: (signal: AbortSignal) => Promise<void>,
+  ): Promise<void> {
+    const stop = new AbortController();
+    signal.addEventListener('abort', () => stop.abort(), { once: true });
+    if (signal.aborted) stop.abort();
+    const done = transfer(stop.signal).then(
+      () => true,
+      () => false,
     );
+    const isThere = await within(renditionWaitMsMax, done);
+    stop.abort();
+    if (isThere) return;
+    if (!this.#owner.isOnline()) throw new ChasquiError('UNAVAILABLE', 'the connection was lost during the upload');
+    attachment.rendition = undefined;
   }
   #bringBytes(
     conversation: Uint8Array,
@@ -371,12 +386,13 @@ export class Outgoing {
     signal: AbortSignal,
   ): Promise<void> {
     const { transport, login } = this.#owner;
-    const copy = (hash: Uint8Array): Promise<void> =>
-      this.#uploads.copy(transport.servers.http, login(), conversation, `${from}/${seq}/${toHex(hash)}`, signal);
+    const copy = (hash: Uint8Array, stop: AbortSignal): Promise<void> =>
+      this.#uploads.copy(transport.servers.http, login(), conversation, `${from}/${seq}/${toHex(hash)}`, stop);
     const hash = (known && fromHex(known)) || (await this.#hashOf(from, Number(seq), place));
-    await copy(hash);
+    await copy(hash, signal);
     attachment.hash = hash;
-    if (attachment.rendition) await dropRenditionUnless(copy(attachment.rendition.hash), attachment);
+    const { rendition } = attachment;
+    if (rendition) await this.#bringRendition(attachment, signal, (stop) => copy(rendition.hash, stop));
   }
 
   async #hashOf(conversation: string, seq: number, place: number): Promise<Uint8Array> {

@@ -9,7 +9,7 @@ import type { Holder, Store } from '../platform.js';
 
 const silentMs = 5_000;
 
-type Failure = Pick<ChasquiError, 'code' | 'message' | 'reason' | 'retryAfterMs'>;
+type Failure = Pick<ChasquiError, 'code' | 'message' | 'reason' | 'retryAfterMs' | 'act'>;
 
 type Said =
   | { kind: 'ask'; tab: string; id: number; name: string; args: unknown }
@@ -241,8 +241,8 @@ export class Tab implements Holder {
       this.#post({ kind: 'answer', tab, id, value: await holder.ask(name, args) });
     } catch (thrown) {
       if (this.#isClosing || this.#holder !== holder) return; // The caller repeats its request to the next holder.
-      const { code, message, reason, retryAfterMs } = asError(thrown);
-      this.#post({ kind: 'answer', tab, id, error: { code, message, reason, retryAfterMs } });
+      const { code, message, reason, retryAfterMs, act } = asError(thrown);
+      this.#post({ kind: 'answer', tab, id, error: { code, message, reason, retryAfterMs, act } });
     }
   }
 

@@ -1,5 +1,6 @@
 // Downloads a file, and resumes it with a Range request after a transient error, a cut connection or a stall.
 import { asError, ChasquiError, problemOf } from '../base/error.js';
+import type { LineChanges } from '../net/line_changes.js';
 import { Backoff, transferRetryMs } from '../net/retry.js';
 import { within } from '../base/within.js';
 
@@ -15,6 +16,7 @@ export const isDirect = (url: string): boolean => url.includes('X-Amz-Signature=
 export async function* download(
   link: (direct: boolean, failedUrl: string) => Promise<string>,
   sizeBytes?: number,
+  line?: LineChanges,
 ): AsyncGenerator<Uint8Array> {
   const backoff = new Backoff(transferRetryMs);
   let direct = true;
@@ -24,7 +26,7 @@ export async function* download(
     let url = '';
     try {
       url = await link(direct, failedUrl);
-      for await (const chunk of readFrom(url, offset)) {
+      for await (const chunk of readFrom(url, offset, line)) {
         if (isDirect(url) && offset + chunk.length > (sizeBytes ?? Infinity)) throw interrupted('too many bytes');
         offset += chunk.length;
         backoff.reset();
@@ -40,8 +42,9 @@ export async function* download(
   }
 }
 
-async function* readFrom(url: string, offset: number): AsyncGenerator<Uint8Array> {
+async function* readFrom(url: string, offset: number, line?: LineChanges): AsyncGenerator<Uint8Array> {
   const stop = new AbortController();
+  line?.watch(stop);
   try {
     const headers = { Range: `bytes=${String(offset)}-` };
     // A copy in the browser's HTTP cache could not be erased when the message is deleted.

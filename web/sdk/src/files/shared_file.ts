@@ -7,6 +7,7 @@ import type { Core } from '../device/core.js';
 import { download, isDirect } from './download.js';
 import { ChasquiError } from '../base/error.js';
 import { AttachmentSchema, type Attachment } from '../gen/proto/client_pb.js';
+import type { LineChanges } from '../net/line_changes.js';
 import { Backoff, transferRetryMs } from '../net/retry.js';
 import { fileMethods } from '../signatures.js';
 
@@ -14,6 +15,7 @@ export interface FileLinks {
   // An address at which the file can be had for ten minutes, or with `direct` for at least one.
   link(hash: Uint8Array, direct?: boolean, failedUrl?: string): Promise<string>;
   core(): Core;
+  line?: LineChanges;
 }
 
 /** An attachment of a message. Its name, type and dimensions are those that the sender has specified. */
@@ -82,7 +84,7 @@ export class SharedFile {
       return url;
     };
     try {
-      for await (const chunk of download(link, this.sizeBytes)) {
+      for await (const chunk of download(link, this.sizeBytes, this.#links.line)) {
         hash.add(chunk);
         at += chunk.length;
         progress(at, this.sizeBytes);

@@ -108,7 +108,7 @@ export class Uploads {
     const server = await http.choose();
     // This only waits for a pending copy. After a failure, the client core requests the file again.
     await new Backoff(0, signal).run(async () => {
-      const response = await http.ask(server, '/v1/uploads', { method: 'POST', headers, signal }, answerMs);
+      const response = await http.askOnThisLine(server, '/v1/uploads', { method: 'POST', headers, signal }, answerMs);
       if (response.status !== 204) throw await problemOf(response);
     });
   }
@@ -131,7 +131,7 @@ export class Uploads {
       const server = await http.choose();
       const key = `${toHex(conversation)}/${toHex(hash)}`;
       const request: Attempt['request'] = (path, init, timeoutMs = answerMs) =>
-        http.ask(server, path, { ...init, headers: { ...headers, ...init.headers }, signal }, timeoutMs);
+        http.askOnThisLine(server, path, { ...init, headers: { ...headers, ...init.headers }, signal }, timeoutMs);
       const response = await this.#resume({ key, conversation, source, hash, progress, backoff, signal, request });
       this.#restarts.delete(key);
       if (response.headers.get('Chasqui-Blob') !== toHex(hash)) throw modified();
@@ -276,7 +276,12 @@ export async function linkTo(
   const path = `/v1/files/${toHex(idBytes(conversation))}/${String(seq)}/${toHex(hash)}`;
   const headers = { Authorization: authorization(login) };
   const server = await http.choose();
-  const response = await http.ask(server, direct ? `${path}?direct=1` : path, { method: 'POST', headers }, answerMs);
+  const response = await http.askOnThisLine(
+    server,
+    direct ? `${path}?direct=1` : path,
+    { method: 'POST', headers },
+    answerMs,
+  );
   if (response.status !== 201) throw await problemOf(response);
   const links = (await jsonOf(server, response)) as Links;
   return links.direct?.url ?? server + (links.url ?? '');

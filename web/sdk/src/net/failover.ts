@@ -4,6 +4,7 @@
 // A node can respond although it cannot serve, for example after its removal. With several servers, a request therefore
 // goes to one whose /readyz/node succeeds. The WebSocket's server comes first, and recently failed ones last.
 import { ask } from './ask.js';
+import { LineChanges } from './line_changes.js';
 
 const readinessMs = 3_000;
 const livenessMs = 10_000;
@@ -21,6 +22,7 @@ async function isUnknownToken(response: Response): Promise<boolean> {
 }
 
 export class Failover {
+  readonly line = new LineChanges();
   readonly #servers: ServerList;
   readonly #avoidedUntilMs = new Map<string, number>(); // has only listed servers
   #choice: { server: Promise<string>; preferred: string; untilMs: number } | undefined;
@@ -57,6 +59,21 @@ export class Failover {
     } catch (error) {
       if (!request.signal?.aborted) this.leave(server);
       throw error;
+    }
+  }
+
+  // Like ask(), for a request of a transfer, which may be repeated. It fails as soon as the line changes.
+  async askOnThisLine(server: string, path: string, request: RequestInit, timeoutMs: number): Promise<Response> {
+    const stop = new AbortController();
+    this.line.watch(stop);
+    const abort = (): void => stop.abort();
+    request.signal?.addEventListener('abort', abort);
+    if (request.signal?.aborted) abort();
+    try {
+      return await this.ask(server, path, { ...request, signal: stop.signal }, timeoutMs);
+    } finally {
+      abort();
+      request.signal?.removeEventListener('abort', abort);
     }
   }
 
