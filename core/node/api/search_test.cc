@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -99,6 +100,38 @@ TEST_F(Searching, an_oversized_query_is_refused_without_repeating_it) {
   const client::Error error = ask(absl::StrCat("terms {text: '", std::string(1'025, 'q'), "'}")).error();
   EXPECT_EQ(error.code(), client::INVALID_ARGUMENT);
   EXPECT_THAT(error.message(), ::testing::Not(::testing::HasSubstr("qq")));
+}
+
+class LimitedSearching : public Searching {
+ protected:
+  LimitedSearching() : Searching(limits()) {}
+  static Limits limits() {
+    Limits limits = Limits::bench();
+    limits.search_events_user_burst = 640;
+    limits.search_events_user_per_s = 8;
+    return limits;
+  }
+};
+
+TEST_F(LimitedSearching, pages_cover_over_a_hundred_conversations_once_although_the_rate_limit_ends_them) {
+  for (int i = 0; i < 105; ++i) send(world.provision(absl::StrCat("other", i)), "ana", absl::StrCat("hello ", i));
+  world.run_for(seconds(1));
+  std::multiset<std::string> found;
+  int pages = 0;
+  for (std::string cursor; pages == 0 || !cursor.empty(); ++pages) {
+    ASSERT_LT(pages, 100);
+    const ApiAnswer answer =
+        call(world, &ana, search_messages, absl::StrCat("q: 'hello' limit: 100 cursor: '", cursor, "'"));
+    ASSERT_EQ(answer.code, 0U) << answer.message;
+    const auto page = body<api::MessageSearchPage>(answer);
+    for (const auto& item : page.items()) found.insert(item.text());
+    cursor = page.next_cursor();
+    EXPECT_EQ(page.is_complete(), cursor.empty());
+    world.run_for(seconds(80));
+  }
+  EXPECT_EQ(found.size(), 105U);
+  EXPECT_EQ(std::set(found.begin(), found.end()).size(), 105U);
+  EXPECT_GE(pages, 4) << "each of three nodes scans ten conversations for a page";
 }
 
 TEST_F(Searching, a_conversation_whose_shard_is_down_is_reported_and_the_others_are_searched) {

@@ -138,6 +138,52 @@ TEST_F(RecentFirst, a_skipped_deletion_erases_the_message_from_the_journal) {
   EXPECT_FALSE(std::ranges::any_of(reopened->compacted(), has_secret));
 }
 
+TEST_F(RecentFirst, backfilled_messages_below_a_run_of_reactions_count_as_unread_also_after_a_restart) {
+  start();
+  accept();
+  start(false);
+  write(20);
+  client::About reaction;
+  reaction.set_kind(client::About::REACTION);
+  for (std::uint64_t seq = 1; seq <= 10; ++seq) {
+    reaction.set_seq(seq);
+    ASSERT_TRUE(writer.client().send_about(nodes.now(), chat, reaction, "+", writer.outputs()).ok());
+  }
+  write(0);
+  start();
+  run_for(seconds(5));
+  EXPECT_EQ(phone.client().unread(chat).messages, 20U);
+  EXPECT_EQ(client::Client::open(phone.credentials(), {}, {}, journal).value()->unread(chat).messages, 20U);
+}
+
+TEST_F(RecentFirst, a_gap_ends_where_the_server_has_gone_back_to) {
+  write(5);
+  nodes.flush(1);
+  const auto roll_back = nodes.image_of(1);
+  write(100, "lost");
+  client::ClientFrame ack;  // Another device has received them, so the gap stays.
+  ack.mutable_ack()->set_conversation(chat.str());
+  ack.mutable_ack()->set_delivered_seq(105);
+  const Client earlier = nodes.connect(1, ana);
+  run_for(seconds(1));
+  nodes.send_frame(earlier, ack);
+  run_for(seconds(2));
+  start();
+  for (int turns = 0; turns < 100 && order.empty(); ++turns) run_for(milliseconds(10));
+  start(false);
+  ASSERT_THAT(phone.client().gaps(chat).numbers(), ElementsAre(1, 97));
+  roll_back();
+  nodes.restart(1);
+  run_for(seconds(35));
+  write(1, "new");
+  start();
+  run_for(seconds(10));
+  ASSERT_EQ(rewinds.size(), 1U);
+  EXPECT_EQ(phone.client().taken(chat), Seq(6));
+  const SeqRanges gaps = phone.client().gaps(chat);
+  EXPECT_TRUE(std::ranges::all_of(gaps.numbers(), [](std::uint64_t seq) { return seq <= 5; }));
+}
+
 TEST_F(RecentFirst, no_crash_leaves_skipped_events_without_their_gap) {
   write(100);
   start();
