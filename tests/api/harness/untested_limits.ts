@@ -58,6 +58,7 @@ export const untestedLimits = [
   scrub_interval_ms scrub_bytes_per_s purge_interval_ms file_sweep_ms clock_jump_ms_max clock_confirm_ms
   overlay_write_ms overlay_unwritten_bytes_max overlay_bytes_max scrub_deleted_groups_max expiries_per_command_max
   chain_checkpoint_events secret_bytes digest_bytes nonce_bytes own_unread_kept mentions_unread_kept
-  small_page_events_max floor_links_kept receipt_steps_kept receipt_names_max receipt_events_max receipt_counted_max receipt_groups_max
+  small_page_events_max floor_links_kept receipt_steps_kept receipt_names_max receipt_events_max
+  receipt_counted_max receipt_groups_max
   peer_frame_bytes_max peer_queue_bytes_max peer_queue_raft_bytes_max shards_max`,
 ].flatMap((names) => names.split(/\s+/));

@@ -1,5 +1,5 @@
-// Drives the page with seeded random actions, and checks it after each step. The steps are divided between chat and phone
-// rounds (random/chat_round.ts) and media rounds (random/media/round.ts), unless CHASQUI_ROUNDS names one kind.
+// Drives the page with seeded random actions, and checks it after each step. The steps are divided between chat rounds,
+// phone rounds (both in random/chat_round.ts) and media rounds (random/media/round.ts). CHASQUI_ROUNDS picks one kind.
 //
 // CHASQUI_STEPS and CHASQUI_SEED choose the run. A long run consists of rounds with a new server and consecutive seeds,
 // so a failure can be repeated on its own. A seed fixes the actions, but not their timing.

@@ -27,7 +27,7 @@ export function ownerOf(key: string): Owner | undefined {
 // Released versions stored attachments under this prefix and the file's ID.
 export const legacyPrefix = '/pictures/';
 
-// Returns a copy. As long as a Blob refers to the entry itself, Chromium counts it against the quota, even if it is erased.
+// Returns a copy. While a Blob refers to the entry itself, Chromium counts it against the quota, even once erased.
 export async function readCached(key: string): Promise<Blob | undefined> {
   try {
     const response = await caches.match(key, { cacheName });

@@ -46,7 +46,8 @@ const es: typeof en = {
     clear: 'Vaciar fotos y archivos',
     cleared: 'Listo. Las fotos y los archivos se descargan de nuevo al verlos.',
     budget: (size) =>
-      `Este navegador guarda hasta ${size} de fotos y archivos recientes para usarlos sin conexión. También siguen en el servidor.`,
+      `Este navegador guarda hasta ${size} de fotos y archivos recientes para usarlos sin conexión. ` +
+      `También siguen en el servidor.`,
     dataSaver: 'Ahorro de datos',
     dataSaverMeans: 'Descarga solo versiones pequeñas de las fotos y mensajes de voz cortos hasta que pidas más.',
   },
