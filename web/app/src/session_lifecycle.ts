@@ -12,11 +12,12 @@ import { eraseLocalData } from './local_data.js';
 import { hasSecretLink, isDeviceLinkIgnored, takeLink } from './login/link.js';
 import { loadServerSettings } from './login/server_settings.js';
 import { freeSpace } from './media/cache.js';
+import { isSavingData } from './media/data_saver.js';
 import { isRefusal, reasonOf, refusalText } from './reason.js';
 import { account, connection, isStorageEvictable, raiseList, session, type LockCause } from './session.js';
 
 const store = 'me';
-const storeOptions = { store, recentFirst: true, freeSpace };
+const storeOptions = { store, recentFirst: true, freeSpace, ...(isSavingData() && { historyBytesMax: 0 }) };
 const loginKey = 'chasqui was here'; // its value changes with each login
 const userKey = 'chasqui user'; // the ID of the user who owns the drafts and caches
 const lockedKey = 'chasqui locked'; // has the cause while the server refuses this device

@@ -188,9 +188,13 @@ const steps: Record<string, () => Promise<void>> = {
     await reopen({ historyBytesMax: 1 });
     await new Promise((resolve) => setTimeout(resolve, 4_000));
     expect(await storedCount(), before);
-    await reopen({ historyBytesMax: 1e6 });
-    await eventually(() => chat.storedSince === undefined);
-    await reopen();
+    // A page that is stored but not yet journaled when the account closes is a gap again afterwards.
+    await eventually(async () => {
+      await reopen({ historyBytesMax: 1e6 });
+      await eventually(() => chat.storedSince === undefined);
+      await reopen();
+      return chat.storedSince === undefined;
+    });
     await setOffline(true);
     const [, edited, liked, deleted] = await chat.history({ after: 0, limit: 4 });
     expect([edited?.text, liked?.reactions.length, deleted?.content.kind], ['an edited walrus', 1, 'deleted']);
