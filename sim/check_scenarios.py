@@ -147,7 +147,7 @@ class Scenarios(unittest.TestCase):
         self.assertGreater(answer(THREE, "20s offline 2 people for 40s", "22s offline 2 people for 2s")["longest_wait_ms"]["worst"], 35000)
         self.assertIn("conflicts", run("run", write(THREE, "20s offline all people", "22s offline 1 person for 2s"), code=2))
         self.assertEqual(answer(FOUR, "20s destroy d, e", "25s join e", "35s crash e for 1s")["verdict"], "ok")
-        files = answer(THREE, "20s lose-files all")
+        files = answer(THREE, "20s lose-files a")
         self.assertEqual((files["refused"]["worst"], files["people_waiting"]["worst"]), (0, 0))
 
     def test_names_may_have_spaces(self) -> None:

@@ -45,7 +45,6 @@ void name_blobs(const ShardView& view, const ConversationId& conversation, const
   // Released clients forward a photo without copying its rendition.
   for (const std::string& hash : command.optional_blobs()) {
     if (hash.size() != bounds::digest_bytes || view.blob(conversation, hash) == nullptr) continue;
-    CHASQUI_MARK("rendition_named");
     name(hash);
   }
 }
