@@ -133,7 +133,8 @@ void Theirs::taken(const FrameTaken& fact) {
               {},
               Seq(frame.history().after_seq()),
               frame.history().newest(),
-              frame.history().sparse()};
+              frame.history().sparse(),
+              now_};
   if (const auto conversation = ConversationId::parse(conversation_of(frame))) {
     asked.conversation = *conversation;
     asked.at.head = model_.head(*conversation);
@@ -276,14 +277,15 @@ std::string Theirs::fault(const Reader& reader, const client::SyncPage& page) co
   return {};
 }
 
-// A response that is still in flight may have been read before the deletion.
-bool Theirs::was_just_deleted(UserId user) const {
-  const auto deleted = deleted_at_.find(user);
-  return deleted != deleted_at_.end() && now_ <= deleted->second + answered_after;
+// Whether a response may have been read before the user's last change. A paused node holds it for any time.
+bool Theirs::may_precede(const Reader& reader, const std::map<UserId, Time>& changes, UserId user) const {
+  const auto changed = changes.find(user);
+  if (changed == changes.end()) return false;
+  return now_ <= changed->second + answered_after || reader.asked.time.value_or(now_) <= changed->second;
 }
 
 std::string Theirs::fault(const Reader& reader, const client::Devices& devices) const {
-  if (was_just_deleted(reader.user)) return {};
+  if (may_precede(reader, deleted_at_, reader.user)) return {};
   const auto account = model_.accounts().all().find(reader.user);
   if (account == model_.accounts().all().end()) return "there is no such user";
   for (const client::DeviceInfo& one : devices.devices()) {
@@ -525,14 +527,11 @@ bool Theirs::has_written_to(UserId user, UserId other) const {
 // he lets see them; whom he has blocked he does not.
 std::string Theirs::fault(const Reader& reader, const client::Profile& profile) const {
   const UserId of(profile.user());
-  if (was_just_deleted(of)) return {};
+  if (may_precede(reader, deleted_at_, of)) return {};
   const AccountsModel& accounts = model_.accounts();
   const auto account = accounts.all().find(of);
   if (account == accounts.all().end() || account->second.handle != profile.handle()) return "that is another's handle";
-  for (const std::map<UserId, Time>* changes : {&changed_at_, &profile_changed_at_}) {
-    const auto changed = changes->find(of);
-    if (changed != changes->end() && now_ <= changed->second + answered_after) return {};
-  }
+  if (may_precede(reader, changed_at_, of) || may_precede(reader, profile_changed_at_, of)) return {};
   const std::uint32_t said = accounts.stance(of, reader.user);
   const client::Audience audience = accounts.settings(of).profile;
   const bool is_for_contacts = audience == client::CONTACTS && said != state::BLOCKED;

@@ -39,6 +39,7 @@ class Theirs : public Invariant {
     Seq after;                // of a page of the history
     bool newest = false;      // likewise: what is below `after`
     bool sparse = false;      // likewise
+    std::optional<Time> time;
   };
   struct Reader {  // who hears it, and in answer to what
     UserId user;
@@ -74,7 +75,7 @@ class Theirs : public Invariant {
   [[nodiscard]] std::string fault_of_counts(const Reader& reader, const std::string& conversation,
                                             const client::ReceiptCounts& counts) const;
   [[nodiscard]] bool is_there(const Reader& reader, const ConversationId& conversation, UserId user) const;
-  [[nodiscard]] bool was_just_deleted(UserId user) const;
+  [[nodiscard]] bool may_precede(const Reader& reader, const std::map<UserId, Time>& changes, UserId user) const;
   [[nodiscard]] bool may_see_presence(UserId reader, UserId of) const;
   [[nodiscard]] bool has_written_to(UserId user, UserId other) const;
   [[nodiscard]] bool reads_privately(const Reader& reader) const;

@@ -74,8 +74,10 @@ void check_findings(Cluster& cluster, Dice& dice, const Contents& healthy, const
   for (const auto* faults : {&found->fatal, &found->copied, &found->other}) {
     for (const backup::Fault& fault : *faults) {
       // Without a snapshot, a restore starts earlier, and can need a finished stream whose head was lost before.
-      const bool is_old_loss = path.starts_with("shards/") && fault.path.starts_with("catalog/head-") &&
-                               fault.is_missing && !destination.objects.contains(fault.path);
+      // Without an index, only that head could describe the stream's bundles.
+      const bool is_old_loss = (path.starts_with("shards/") || path.ends_with(".index")) &&
+                               fault.path.starts_with("catalog/head-") && fault.is_missing &&
+                               !destination.objects.contains(fault.path);
       require(is_old_loss || (fault.path == path && fault.is_missing == is_missing), "`verify` misjudges ", fault.path);
     }
   }

@@ -173,8 +173,9 @@ void Monitor::check_report() const {
   const std::string point = describe(report.point, cluster_.destination);
   const std::string expected = contents.expected_point();
   // A head of the first layout replaces the only copy of an earlier watermark, which the node may still remember.
-  const bool may_know_more =
-      cluster_.level < levels::archive_bundles && (timeline_.is_fault_active || contents.is_broken());
+  // A shard's new leader writes its own in the first round after the fault, which may follow this node's.
+  const bool follows_fault = timeline_.is_fault_active || now_ms() <= timeline_.faults_changed_ms + interval_ms;
+  const bool may_know_more = cluster_.level < levels::archive_bundles && (follows_fault || contents.is_broken());
   require(point == expected || may_know_more, "it reports the recovery point ", point, " instead of ", expected);
   require(report.has_surveyed && report.newest_backup_ms == contents.newest_backup_ms(),
           "it reports the wrong backup as the newest");
