@@ -38,6 +38,11 @@ bool names(const std::vector<backup::Fault>& faults, const std::string& path) {
   return std::ranges::count(faults, path, &backup::Fault::path) > 0;
 }
 
+std::string stream_of(const std::string& archive_path) {
+  const std::size_t begin = archive_path.find('/') + 1;
+  return archive_path.substr(begin, archive_path.find('/', begin) - begin);
+}
+
 // Whether the object has entries that the newest backup lacks, or is the head or the index of such an object.
 bool is_needed_for_archive(const Contents& contents, const std::string& path) {
   const std::vector<std::uint64_t> own = numbers_in(path);
@@ -81,7 +86,10 @@ void check_findings(Cluster& cluster, Dice& dice, const Contents& healthy, const
       require(is_old_loss || (fault.path == path && fault.is_missing == is_missing), "`verify` misjudges ", fault.path);
     }
   }
-  require(is_fatal || !is_needed_for_archive(healthy, path) || names(found->copied, path) || names(found->other, path),
+  // A stream that has lost its head is reported by that, and its last index then looks like an unfinished one.
+  const bool stands_for_index = path.ends_with(".index") && names(found->other, "catalog/head-" + stream_of(path));
+  require(is_fatal || !is_needed_for_archive(healthy, path) || names(found->copied, path) ||
+              names(found->other, path) || stands_for_index,
           "`verify` does not mention it");
   if (!is_fatal) return;
   const backup::RecoveryPoint point = listed_point(cluster, dice);
@@ -216,9 +224,7 @@ void check_pruned(const Cluster& cluster, const Contents& before, std::uint64_t 
   // If a bundle is damaged along with the head that describes it, pruning cannot know whether it is needed.
   for (const auto& [path, object] : cluster.destination.objects) {
     if (!object.is_damaged || !path.starts_with("archive/")) continue;
-    const std::size_t begin = path.find('/') + 1;
-    const auto head =
-        cluster.destination.objects.find("catalog/head-" + path.substr(begin, path.find('/', begin) - begin));
+    const auto head = cluster.destination.objects.find("catalog/head-" + stream_of(path));
     if (head != cluster.destination.objects.end() && head->second.is_damaged) needed.insert(path);
   }
   std::map<std::uint64_t, int> idle_streams;  // by node
