@@ -53,7 +53,7 @@ class Planner {
 
   void survey();
   void assign_shares();
-  void grow(ShardId shard);
+  [[nodiscard]] bool grow(ShardId shard);
   [[nodiscard]] bool add_third(ShardId shard);
   void repair(ShardId shard);
   [[nodiscard]] std::pair<ShardId, NodeId> best_to_give(const Load& giver) const;
@@ -167,12 +167,14 @@ void Planner::assign_shares() {
 
 Moves Planner::plan() {
   assign_shares();
+  bool does_single_copy_wait = false;
   for (const auto& [shard, lying] : shards_) {
-    if (lying.replicas.size() == 1) {
-      grow(shard);
-    } else if (lying.replicas.size() > 2 || !add_third(shard)) {
-      repair(shard);
-    }
+    if (lying.replicas.size() == 1 && !grow(shard)) does_single_copy_wait = true;
+  }
+  if (does_single_copy_wait) most_ = 0;  // Any other copy would take the room that it waits for.
+  for (const auto& [shard, lying] : shards_) {
+    if (lying.is_planned || lying.replicas.size() == 1) continue;
+    if (lying.replicas.size() > 2 || !add_third(shard)) repair(shard);
   }
   if (are_too_many_away_) return std::move(moves_);
   even_out_replicas();
@@ -199,17 +201,19 @@ std::vector<Move> Planner::place(const std::vector<ShardId>& shards, std::size_t
   return places;
 }
 
-// Both at once: two replicas are worse than one, since each is needed.
-void Planner::grow(ShardId shard) {
+// Both at once: two replicas are worse than one, since each is needed. Returns false if it waits for other copies.
+bool Planner::grow(ShardId shard) {
   const Lying& lying = shards_.at(shard);
   const NodeId first = lying.replicas.front();
   const NodeId second = best_for(lying, {first});
   const NodeId third = second ? best_for(lying, {first, second}) : NodeId();
-  if (!third || !loads_.at(first).is_up() || !has_room({}, second) || !has_room({}, third)) return;
+  if (!third || !loads_.at(first).is_up()) return true;
+  if (!has_room({}, second) || !has_room({}, third)) return false;
   move(shard, {first, second, third});
+  return true;
 }
 
-// A recovery with two survivors leaves two replicas. Returns false if no node can take the third.
+// A recovery leaves many shards with two replicas. Returns false if no node can take the third.
 bool Planner::add_third(ShardId shard) {
   const Lying& lying = shards_.at(shard);
   const NodeId third = best_for(lying, lying.replicas, {.is_urgent = true});

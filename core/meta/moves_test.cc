@@ -9,6 +9,7 @@
 
 #include "core/meta/fatal_pairs.h"
 #include "core/meta/test_map.h"
+#include "core/wire/map_delta.h"
 
 namespace chasqui::meta::moves_test {
 namespace {
@@ -128,6 +129,30 @@ TEST(Moves, one_node_keeps_all_until_there_are_three_which_then_lead_alike) {
   std::map<NodeId, int> homes;
   for (std::uint32_t shard = 0; shard < 12; ++shard) ++homes[t.placement().replicas_of(ShardId(shard)).front()];
   EXPECT_EQ(homes, (std::map<NodeId, int>{{NodeId(1), 4}, {NodeId(2), 4}, {NodeId(3), 4}}));
+}
+
+TEST(Moves, after_a_recovery_no_shard_gets_its_third_replica_while_a_single_copy_waits) {
+  TestMap t(4, 16);
+  for (std::uint32_t shard = 0; shard < 16; ++shard) {
+    state::ShardPlace place;
+    place.set_shard(shard);
+    place.add_replicas()->set_node(1 + shard % 4);
+    if (shard < 10) place.add_replicas()->set_node(1 + (shard + 1) % 4);
+    wire::put(std::move(place), t.map);
+  }
+  const auto is_single = [&t](ShardId shard) { return t.placement().replicas_of(shard).size() == 1; };
+  int rounds = 0;
+  for (; std::ranges::any_of(t.placement().cells().shards(), is_single) && rounds < 16; ++rounds) {
+    const Moves moves = t.begin_moves();
+    const bool does_one_wait = std::ranges::any_of(t.placement().cells().shards(), is_single);
+    for (const Move& move : moves.next) {
+      EXPECT_TRUE(move.shard.value() >= 10 || !does_one_wait) << "shard " << move.shard.value();
+      t.settle(move.shard);
+    }
+  }
+  EXPECT_GT(rounds, 1);
+  ASSERT_GE(t.run(), 0);
+  for (std::uint32_t shard = 0; shard < 16; ++shard) EXPECT_EQ(t.placement().replicas_of(ShardId(shard)).size(), 3U);
 }
 
 TEST(Moves, who_is_away_keeps_its_shards_and_who_is_gone_does_not) {
