@@ -2,6 +2,7 @@
 //
 //   entered/NODE-REQUEST-POINT-SUM-NONCE  a node's entry, with its Coverage; a new start replaces it
 //   RUN/load/NODE, RUN/upload/NODE        the nodes' summaries
+//   RUN/STEP/NODE                         the reports of a recovery
 //   RUN/plan/NODE                         the coordinator's plan
 //   RUN/ROUND/TO/FROM-PART[-last]         updates
 //   result/NODE                           the plan and the counts of the run that has succeeded
@@ -67,7 +68,7 @@ absl::Status other_request(ProcessId node) {
 absl::Status lost_entry(ProcessId node) {
   return absl::UnavailableError(
       absl::StrCat("the exchange folder has lost the entry of node ", node.value(),
-                   ": if it is a mount point, mount it, and check that no other machine restores with this node.id"));
+                   ": if it is a mount point, mount it, and check that no other machine uses this node.id"));
 }
 
 absl::Status run_ended() {
@@ -83,7 +84,7 @@ bool is_temporary(const absl::Status& status) {
 
 absl::Status resumable(const absl::Status& status) {
   if (status.ok()) return status;
-  const char* advice = ". If the exchange folder has lost data, restore all nodes again through an empty one";
+  const char* advice = ". If the exchange folder has lost data, begin again on all nodes with an empty one";
   return absl::UnavailableError(absl::StrCat(status.message(), absl::IsDataLoss(status) ? advice : ""));
 }
 
@@ -118,8 +119,8 @@ Step Exchange::list(const std::string& folder, Names& names) {
   co_return absl::OkStatus();
 }
 
-Step Exchange::put(const std::string& path, const Summary& summary) {
-  const Object object{path, summary.SerializeAsString()};
+Step Exchange::put(const std::string& path, const google::protobuf::MessageLite& message) {
+  const Object object{path, message.SerializeAsString()};
   const Operation operation = PutObjects{{&object, 1}, entry_path()};
   CHASQUI_AWAIT_STEP(retry(operation));
   co_return absl::OkStatus();
@@ -184,7 +185,7 @@ absl::Status Exchange::note_entries(const Names& names) {
     if (parts.size() == 5 && parts[1] == request_ && absl::SimpleAtoi(parts[2], &coverage.point_ms) &&
         absl::SimpleAtoi(parts[3], &coverage.index_sum)) {
       entered_[node] = coverage;
-    } else if (node == coordinator()) {
+    } else if (node == coordinator() && !settings_.is_recovery) {
       return other_request(node);
     }
   }
@@ -200,10 +201,12 @@ Step Exchange::poll() {
   Names results;
   CHASQUI_AWAIT_STEP(list(folder, results));
   if (results.empty()) co_return note_entries(entries);
-  const std::string path = folder + results.front();
+  const ProcessId writer =
+      writers_of(results).contains(coordinator()) ? coordinator() : ProcessId(leading_number(results.front()));
+  const std::string path = absl::StrCat(folder, writer.value());
   Summary result;
   CHASQUI_AWAIT_STEP(read(path, result));
-  if (result.request() != request_) co_return other_request(ProcessId(leading_number(results.front())));
+  if (result.request() != request_ && !settings_.is_recovery) co_return other_request(writer);
   published_ = std::move(result);
   co_return absl::OkStatus();
 }
@@ -237,7 +240,9 @@ Step Exchange::wait_in_run(const char* activity, const std::set<ProcessId>& want
 }
 
 Step Exchange::begin_run() {
-  const char* activity = "start this restore with the same cluster.id, backup and options";
+  const char* activity = settings_.is_recovery
+                             ? "start this recovery with the same version, --survivors, backup and shared folder"
+                             : "start this restore with the same cluster.id, backup and options";
   for (Wait wait{activity, channel_.now() + first_notice_delay};;) {
     CHASQUI_AWAIT_STEP(poll());
     if (published_) co_return run_ended();
@@ -256,6 +261,7 @@ Step Exchange::begin_run() {
 
 Step Exchange::gather(Phase phase, const Summary& own, std::vector<Summary>& parts) {
   const char* activity = phase == Phase::Loaded ? "load the backup" : "upload the restored shards";
+  if (settings_.is_recovery) activity = "prepare the new stores";
   const std::string folder = absl::StrCat(run_, phase == Phase::Loaded ? "/load/" : "/upload/");
   const std::string own_path = absl::StrCat(folder, settings_.self.value());
   CHASQUI_AWAIT_STEP(put(own_path, own));
@@ -266,6 +272,21 @@ Step Exchange::gather(Phase phase, const Summary& own, std::vector<Summary>& par
     const std::string path = absl::StrCat(folder, node.value());
     Summary& part = parts.emplace_back();
     CHASQUI_AWAIT_STEP(read(path, part));
+  }
+  co_return absl::OkStatus();
+}
+
+Step Exchange::share(const std::string& step, const exchange::Report& own, std::map<ProcessId, exchange::Report>& all) {
+  const std::string folder = absl::StrCat(run_, "/", step, "/");
+  const std::string own_path = absl::StrCat(folder, settings_.self.value());
+  CHASQUI_AWAIT_STEP(put(own_path, own));
+  const std::string activity = "finish the step " + step;
+  Names names;
+  CHASQUI_AWAIT_STEP(wait_in_run(activity.c_str(), settings_.all, folder, writers_of, names));
+  for (const ProcessId node : settings_.all) {
+    const std::string path = absl::StrCat(folder, node.value());
+    exchange::Report& report = all[node];
+    CHASQUI_AWAIT_STEP(read(path, report));
   }
   co_return absl::OkStatus();
 }
@@ -373,7 +394,8 @@ Step Exchange::finish() {
 
 void Exchange::check_invariants() const {
   CHASQUI_ASSERT(run_ == 0 || outboxes_.size() + 1 == settings_.all.size(), "a run has an outbox for each other node");
-  CHASQUI_ASSERT(!published_ || published_->request() == request_, "the result of another request is refused");
+  CHASQUI_ASSERT(!published_ || published_->request() == request_ || settings_.is_recovery,
+                 "the result of another request is refused");
   for (const auto& [node, outbox] : outboxes_) {
     CHASQUI_ASSERT(outbox.bytes.size() < settings_.outbox_bytes_max, "a full outbox is written immediately");
     CHASQUI_ASSERT(!published_ || published_->run() != run_ || (outbox.bytes.empty() && outbox.parts == 0),

@@ -1,4 +1,5 @@
-// How the nodes of a parallel restore communicate through a directory or bucket (docs/internals/backup.md).
+// How the nodes of a parallel restore or a recovery communicate through a directory or bucket
+// (docs/internals/backup.md).
 //
 // Each start of a node's command writes an *entry*. A *run* is one attempt by one set of entries. A run ends when a
 // node starts again or a result is published, and its waiting steps then return Aborted. No node takes part in the same
@@ -28,6 +29,9 @@ struct Settings {
   std::string source;             // the backup's location, for errors
   Coverage coverage;              // of the survey at this start
   bool resumes = false;           // the data directory holds an unfinished attempt at this restore
+  // The operator may repeat a recovery with fewer nodes. Entries with another request are then waited out, and the
+  // result of any request counts.
+  bool is_recovery = false;
   // A round of the reconciliation cannot be suspended. When its updates for one node reach `outbox_bytes_max`, they
   // are passed to `put_now`, which returns once it has performed the operation.
   std::size_t outbox_bytes_max = 0;
@@ -47,6 +51,7 @@ class Exchange {
   [[nodiscard]] bool is_coordinator() const { return settings_.self == coordinator(); }
   [[nodiscard]] std::string entry_path() const { return "entered/" + entry_; }
   [[nodiscard]] const std::optional<Summary>& published() const { return published_; }
+  [[nodiscard]] std::uint64_t run() const { return run_; }
   [[nodiscard]] bool has_run_ended() const { return published_ || newest_run_ != run_; }
   // After begin_run(): what each node of the run found in the backup when it started.
   [[nodiscard]] const std::map<ProcessId, Coverage>& coverages() const { return entered_; }
@@ -58,6 +63,8 @@ class Exchange {
 
   // Waits until all nodes have reached the phase. Only the coordinator gets `parts`.
   Step gather(Phase phase, const Summary& own, std::vector<Summary>& parts);
+  // Waits until all nodes have reported the end of `step`, and returns all reports.
+  Step share(const std::string& step, const exchange::Report& own, std::map<ProcessId, exchange::Report>& all);
   Step share_plan(Summary& plan);       // the coordinator writes it, and the others receive it
   Step publish(const Summary& result);  // the others wait until the run has ended
 
@@ -91,7 +98,7 @@ class Exchange {
   // With `expected`, a listing that lacks this name counts as a failure.
   Step retry(const Operation& operation, const std::string* expected = nullptr);
   Step list(const std::string& folder, Names& names);
-  Step put(const std::string& path, const Summary& summary);
+  Step put(const std::string& path, const google::protobuf::MessageLite& message);
   Step read(const std::string& path, google::protobuf::MessageLite& message);
   Step list_entries(Names& names);
   Step poll();  // updates entered_, newest_run_ and published_

@@ -1,4 +1,4 @@
-// The I/O that a node of a parallel restore asks for, and the channel through which it asks.
+// The I/O that a node of a parallel restore or a recovery asks for, and the channel through which it asks.
 //
 // Paths are relative to the exchange. Any operation may fail, and a write that has failed may still take effect. An
 // exchange that is not mounted looks empty, and loses what is written to it. A write with `required` must therefore

@@ -29,9 +29,6 @@ Reapplied counts_in(const Summary& summary) {
   return {summary.devices(), summary.passwords(), summary.blocks(), summary.group_restrictions(), summary.deletions()};
 }
 
-namespace parallel {
-namespace {
-
 void add_counts(const Reapplied& counts, Summary& summary) {
   summary.set_devices(summary.devices() + counts.devices);
   summary.set_passwords(summary.passwords() + counts.passwords);
@@ -39,6 +36,9 @@ void add_counts(const Reapplied& counts, Summary& summary) {
   summary.set_group_restrictions(summary.group_restrictions() + counts.group_changes);
   summary.set_deletions(summary.deletions() + counts.deletions);
 }
+
+namespace parallel {
+namespace {
 
 // Returns a node that has found more in the backup than `own`, or 0.
 ProcessId find_ahead(const std::map<ProcessId, Coverage>& coverages, const Coverage& own) {

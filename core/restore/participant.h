@@ -21,6 +21,7 @@ namespace chasqui::restore {
 // Adds up what several shards or nodes have loaded.
 [[nodiscard]] exchange::Summary sum_of(const std::vector<exchange::Summary>& parts);
 [[nodiscard]] Reapplied counts_in(const exchange::Summary& summary);
+void add_counts(const Reapplied& counts, exchange::Summary& summary);
 
 namespace parallel {
 

@@ -140,9 +140,12 @@ void Reconciliation::receive(const Update& update) {
     case Update::kCheckHandle: return release_unused_handle(*this, update.check_handle(), user);
     case Update::kReleaseHandle: return editor_.remove(keys::handle(destination_of(update), update.release_handle()));
     case Update::kClaimHandle: return restore_handle(editor_, update.claim_handle(), user);
+    case Update::kEntries:
+    case Update::kFilePart:
+    case Update::kRowChanges:
     case Update::BODY_NOT_SET: break;
   }
-  CHASQUI_ASSERT(false, "an update has a body");
+  CHASQUI_ASSERT(false, "an update has a body for a shard");
 }
 
 Reapplied begin_new_history(const State& state, const Plan& plan) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include "core/meta/cell_changes.h"
 #include "core/meta/map_shard.h"
-#include "core/meta/wishes.h"
 #include "core/replica/configuration.h"
 #include "core/shard/apply.h"
 #include "core/shard/overlay.h"
@@ -38,9 +37,10 @@ bool has_majority(const meta::Placement& placement, ShardId shard, const std::fu
   return before > 0 && after > 0;
 }
 
-void apply_log_tail(const State& state, const ReplicaImage& log) {
+void apply_log_tail(const State& state, const ReplicaImage& log, RaftIndex until) {
   shard::Machine machine(log.shard, state.shards, state.store);
-  for (const RaftIndex last = last_position(machine.numbers(), log).index; machine.applied_index() < last;) {
+  for (const RaftIndex last = std::min(until, last_position(machine.numbers(), log).index);
+       machine.applied_index() < last;) {
     const RaftIndex index = machine.applied_index().next();
     const LogEntry& entry = log.entries.at(index.value() - log.first_index.value());
     const bool is_command = entry.type == EntryType::Command;
@@ -51,19 +51,18 @@ void apply_log_tail(const State& state, const ReplicaImage& log) {
   state.store.write(batch);
 }
 
-state::ClusterMap recovered_map(const state::ClusterMap& newest, const std::vector<Member>& configured,
-                                const std::set<std::uint64_t>& survivors, HistoryEpoch epoch,
-                                const std::vector<std::string>& region_names) {
+state::ClusterMap recovered_map(const state::ClusterMap& newest, const std::set<ProcessId>& survivors,
+                                HistoryEpoch epoch) {
   state::ClusterMap map;
-  *map.mutable_processes() = meta::next_version(newest, configured, region_names).processes();
+  *map.mutable_processes() = newest.processes();
   map.set_version(newest.version() + meta::rescue_leap);
   std::uint32_t first_region = UINT32_MAX;
   for (const state::Process& process : map.processes()) {
-    if (survivors.contains(process.number())) first_region = std::min(first_region, process.region());
+    if (survivors.contains(ProcessId(process.number()))) first_region = std::min(first_region, process.region());
   }
   for (state::Process& process : *map.mutable_processes()) {
     if (process.region() == 0 || process.region() == first_region) process.set_region(first_region - process.region());
-    const bool survives = survivors.contains(process.number());
+    const bool survives = survivors.contains(ProcessId(process.number()));
     process.set_changed(map.version());
     process.set_is_founder(survives);
     process.set_standing(survives ? state::Process::SERVES : state::Process::REMOVED);

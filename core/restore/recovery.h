@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/member.h"
+#include "core/base/process_numbers.h"
 #include "core/io.h"
 #include "core/log_image.h"
 #include "core/meta/placement.h"
@@ -29,15 +30,14 @@ struct LogPosition {
                                 const std::function<bool(NodeId)>& survives);
 
 // Applies the rest of the log. That includes entries not known to be committed, which a lost leader may have
-// acknowledged.
-void apply_log_tail(const State& state, const ReplicaImage& log);
+// acknowledged. It stops after the entry `until`.
+void apply_log_tail(const State& state, const ReplicaImage& log, RaftIndex until = RaftIndex(UINT64_MAX));
 
 // The map of a cluster founded by `survivors`, with all other processes removed as lost in `epoch`. `newest` is the
-// survivors' newest map, and `configured` stands in for it if it names no processes. If region 0 has no survivor,
-// another region takes its number, and with it cell 0.
-[[nodiscard]] state::ClusterMap recovered_map(const state::ClusterMap& newest, const std::vector<Member>& configured,
-                                              const std::set<std::uint64_t>& survivors, HistoryEpoch epoch,
-                                              const std::vector<std::string>& region_names = {});
+// survivors' newest map, and names the processes. If region 0 has no survivor, another region takes its number, and
+// with it cell 0.
+[[nodiscard]] state::ClusterMap recovered_map(const state::ClusterMap& newest, const std::set<ProcessId>& survivors,
+                                              HistoryEpoch epoch);
 
 // Adds `cells` to a map that has only its processes. A cell goes to the region with its region's name, or to region 0
 // if no serving process is there. Returns the cells that have changed their region.

@@ -1,6 +1,8 @@
 #include "core/restore/restore.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "core/base/bounds.h"
 #include "core/restore/steps.h"
@@ -177,9 +179,17 @@ void adopt_block(Editor& editor, UserId user, UserId other, std::uint64_t versio
 }
 
 void forget_lost_files(Editor& editor, const Plan& plan) {
-  for (const std::string& key : plan.lost_files) forget_file(editor, keys::parse(key).value());
-  if (!plan.lost_files.empty())
-    editor.state().for_each(true, std::bind_front(drop_dangling_references, std::ref(editor)));
+  std::set<std::pair<ShardId, ConversationId>> conversations;
+  for (const std::string& key : plan.lost_files) {
+    const keys::Parsed file = keys::parse(key).value();
+    forget_file(editor, file);
+    conversations.emplace(file.shard, file.conversation);
+  }
+  const State::Visit drop = std::bind_front(drop_dangling_references, std::ref(editor));
+  for (const auto& [shard, id] : conversations) {
+    editor.state().for_each_in(keys::event(shard, id, Seq()), keys::event(shard, id, Seq(UINT64_MAX)), true, drop);
+    if (id.is_group()) editor.state().for_each_in(keys::group(shard, id), keys::group(shard, id) + '\0', false, drop);
+  }
 }
 
 Reapplied reapply_restrictions(Editor& editor, const Plan& plan) {

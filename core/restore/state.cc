@@ -1,6 +1,7 @@
 #include "core/restore/state.h"
 
 #include <cstdint>
+#include <utility>
 
 namespace chasqui::restore {
 
@@ -11,8 +12,12 @@ std::vector<ShardId> State::own_shards() const {
 }
 
 void State::for_each(bool with_events, const Visit& visit) const {
-  RangeRead range{keys::shard_begin(ShardId(0)), keys::shard_end(ShardId(cells.shard_end() - 1)),
-                  with_events ? 4'096U : 32U};
+  for (const ShardId shard : own_shards())
+    for_each_in(keys::shard_begin(shard), keys::shard_end(shard), with_events, visit);
+}
+
+void State::for_each_in(std::string begin, std::string end, bool with_events, const Visit& visit) const {
+  RangeRead range{std::move(begin), std::move(end), with_events ? 4'096U : 32U};
   for (bool more = true; more;) {
     const RangeResult page = read(range);
     for (const Row& row : page.rows) {

@@ -1,8 +1,7 @@
 // Runs the real protocol of a parallel restore in memory, under seeded faults, and checks its outcome.
 //
-// The nodes start at different times, and are killed during any operation. The exchange fails requests, applies failed
-// writes immediately or late, lists new objects out of order, and is unmounted on single nodes. The backup grows. An
-// operator runs each command again that was killed or asks for it.
+// The nodes start at different times, and are killed during any operation. The exchange misbehaves
+// (faulty_exchange.h), and the backup grows. An operator runs each command again that was killed or asks for it.
 //
 // - All nodes finish, with one epoch, one identity and identical replicas.
 // - No node succeeds before all nodes have written their stores.
@@ -17,14 +16,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/digest.h"
-#include "core/base/random.h"
 #include "core/restore/participant.h"
+#include "core/testing/faulty_exchange.h"
 #include "core/testing/restored_nodes.h"
 
 namespace chasqui::testing::restoring {
-
-using namespace restore::parallel;
 
 struct Backup {
   wire::Cells cells;
@@ -33,12 +29,12 @@ struct Backup {
   restore::Plan plan = {};  // without the epoch, the latest state and the highest index
 };
 
-class RestoringNodes {
+class RestoringNodes : FaultyExchange {
  public:
   // A single node gets no faults. `backup` must outlive this object.
   RestoringNodes(const Backup& backup, std::size_t count, std::uint64_t seed, std::uint64_t faults)
-      : backup_(backup),
-        random_(blake2b_256(absl::StrCat("parallel restore ", seed))),
+      : FaultyExchange(absl::StrCat("parallel restore ", seed)),
+        backup_(backup),
         faults_left_(count == 1 ? 0 : faults),
         version_(faults_left_ == 0 ? complete_version : 1 + static_cast<std::int64_t>(random_.below(2))),
         machines_(count) {
@@ -57,10 +53,8 @@ class RestoringNodes {
     while (violation_.empty()) {
       Machine& next = *std::ranges::min_element(machines_, {}, &Machine::due);
       if (next.due == MonoTime::never()) break;
-      now_ = next.due;
+      advance_to(next.due);
       expect(now_ < MonoTime() + seconds(3'600), next, "never finishes");
-      for (; !late_writes_.empty() && late_writes_.begin()->first <= now_; late_writes_.erase(late_writes_.begin()))
-        store(objects_, late_writes_.begin()->second);
       next.process ? step(next) : start(next);
     }
     return violation_;
@@ -74,11 +68,6 @@ class RestoringNodes {
   // A version of the backup is also its recovery point. Earlier ones lack shards, and later ones add no rows.
   static constexpr std::int64_t complete_version = 2;
 
-  struct Stored {
-    std::string content;
-    MonoTime created_at;
-  };
-  using Objects = std::map<std::string, Stored>;
   struct Work {
     explicit Work(const wire::Cells& cells) : state(restorable(rows, cells)), latest(restorable(latest_rows, cells)) {}
     MemStore rows;
@@ -92,11 +81,8 @@ class RestoringNodes {
     std::int64_t loaded_version = 0;
     std::int64_t start_version = 0;
   };
-  struct Machine {
+  struct Machine : Client {
     ProcessId id;
-    MonoTime due;
-    MonoTime unmounted_until;
-    Objects mount_point;
     bool has_started = false;
     std::int64_t start_version = 0;
     std::int64_t surveyed_version = 0;
@@ -110,14 +96,6 @@ class RestoringNodes {
   void expect(bool holds, const Machine& machine, const std::string& mistake) {
     if (!holds && violation_.empty()) violation_ = absl::StrCat("node ", machine.id.value(), " ", mistake);
   }
-  MonoTime after(std::uint64_t ms_max) {
-    return now_ + milliseconds(1 + static_cast<std::int64_t>(random_.below(ms_max)));
-  }
-  Objects& view_of(Machine& machine) { return now_ < machine.unmounted_until ? machine.mount_point : objects_; }
-  void store(Objects& objects, const Object& object) const {
-    objects.try_emplace(object.path, Stored{"", now_}).first->second.content = object.content;
-  }
-
   void start(Machine& machine) {
     ++starts_;
     if (version_ < complete_version && starts_ == machines_.size() && random_.below(2) == 0) ++version_;
@@ -190,43 +168,7 @@ class RestoringNodes {
     run_again(machine);  // it was killed before it could mark its data directory as complete
   }
 
-  static absl::Status injected_error() { return absl::UnavailableError("an injected error"); }
-
-  absl::Status perform(Machine& machine, const ListObjects& list, Result& result) {
-    const Objects& objects = view_of(machine);
-    for (auto it = objects.lower_bound(list.folder); it != objects.end() && it->first.starts_with(list.folder); ++it) {
-      const bool is_missed = now_ - it->second.created_at < milliseconds(5) && random_.below(2) == 0;
-      if (!is_missed) result.names.push_back(it->first.substr(list.folder.size()));
-    }
-    return absl::OkStatus();
-  }
-  absl::Status perform(Machine& machine, const GetObject& get, Result& result) {
-    if (!view_of(machine).contains(get.path)) return absl::DataLossError(get.path + " is missing");
-    result.content = view_of(machine).at(get.path).content;
-    return absl::OkStatus();
-  }
-  absl::Status perform(Machine& machine, const PutObjects& put, Result& /*result*/) {
-    Objects& objects = view_of(machine);
-    if (!put.required.empty() && !objects.contains(put.required)) return injected_error();
-    for (const Object& object : put.objects) {
-      const std::uint64_t fate = is_failing_ ? random_.below(3) : 0;
-      if (fate == 0) store(objects, object);
-      if (fate == 1 && &objects == &objects_) late_writes_.emplace(after(100), object);
-    }
-    return is_failing_ ? injected_error() : absl::OkStatus();
-  }
-  absl::Status perform(Machine& machine, const RemoveObject& remove, Result& /*result*/) {
-    if (is_failing_) return injected_error();
-    view_of(machine).erase(remove.path);
-    return absl::OkStatus();
-  }
-  absl::Status perform(Machine& machine, const Pause& pause, Result& /*result*/) const {
-    machine.due = now_ + pause.duration;
-    return absl::OkStatus();
-  }
-  static absl::Status perform(Machine& /*machine*/, const ShowNotice& /*notice*/, Result& /*result*/) {
-    return absl::OkStatus();
-  }
+  using FaultyExchange::perform;
   absl::Status perform(Machine& machine, const SurveyBackup& /*survey*/, Result& result) const {
     result.coverage.point_ms = machine.surveyed_version = version_;
     return absl::OkStatus();
@@ -300,17 +242,12 @@ class RestoringNodes {
   }
 
   const Backup& backup_;
-  Random random_;
   std::uint64_t faults_left_;
   std::int64_t version_;
   std::deque<Machine> machines_;
   Settings shared_;
-  MonoTime now_;
   std::uint64_t steps_to_fault_ = 0;
-  bool is_failing_ = false;  // the writes of this step fail
   std::uint64_t starts_ = 0;
-  Objects objects_;
-  std::multimap<MonoTime, Object> late_writes_;
   std::map<std::string, Upload> uploads_;  // by the path of the object that stands for the rows
   HistoryEpoch last_epoch_{1};
   std::map<HistoryEpoch, std::string> identities_;

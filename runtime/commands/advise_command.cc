@@ -81,7 +81,7 @@ absl::Status run_advise(Job& job) {
   if (query_admin_socket(data_dir, "stats").ok()) return advise(job, "status", "This node is running. Run", status);
   if (const absl::Status complete = check_not_incomplete(data_dir); !complete.ok())
     return advise(job, "resume", std::string(complete.message()), "");
-  if (Takeover::has_attempt(data_dir))
+  if (!Takeover::read_attempt(data_dir).empty())
     return advise(job, "resume", "a recovery from this node was interrupted: run the same command again", "");
   CHASQUI_ASSIGN(loss, find_loss(data_dir));
   const absl::StatusOr<peer::Welcome> member = read_member(data_dir);

@@ -7,6 +7,8 @@
 #include <cstdio>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
 #include "net/peer/peer_hello.h"
 #include "runtime/backup/binding.h"
 #include "runtime/commands/job.h"
@@ -171,7 +173,7 @@ absl::Status use_configured_backup(Arguments& args) {
       if (args.location.*member == Location().*member) args.location.*member = configured.*member;
     }
   }
-  if (args.nodes != 0 && args.parallel.empty()) args.parallel = args.location.url;
+  if ((args.nodes != 0 || !args.survivors.empty()) && args.parallel.empty()) args.parallel = args.location.url;
   return absl::OkStatus();
 }
 
@@ -194,10 +196,33 @@ void add_recover_options(CLI::App& app, Arguments& args) {
   app.description(
       "Continue with the surviving nodes after shards have permanently lost their majority. This can lose messages.");
   app.add_option("--data-dir", args.data_dirs,
-                 "Data directory of a surviving node, which must be stopped. Name all survivors")
+                 "Data directory of this node, which must be stopped. Without --survivors, name that of each survivor")
       ->type_name("DIR")
       ->required();
-  app.add_option("--config", args.configs, "Configuration of each survivor, in the same order")->type_name("FILE");
+  app.add_option("--config", args.configs, "Configuration for each --data-dir, in the same order")->type_name("FILE");
+  const auto set_survivors = [&args](const std::vector<std::string>& lists) {
+    std::set<std::uint64_t> nodes;
+    for (const std::string& list : lists) {
+      for (const absl::string_view word : absl::StrSplit(list, absl::ByAnyChar(", \t\r\n"), absl::SkipEmpty())) {
+        std::uint64_t node = 0;
+        if (!absl::SimpleAtoi(word, &node) || node == 0)
+          throw CLI::ValidationError("--survivors",
+                                     std::string(word) + " is not a node's ID: pass a list such as 1,3,4");
+        nodes.insert(node);
+      }
+    }
+    if (nodes.empty()) throw CLI::ValidationError("--survivors", "the list is empty: pass one such as 1,3,4");
+    args.survivors.assign(nodes.begin(), nodes.end());
+  };
+  app.add_option_function<std::vector<std::string>>(
+         "--survivors", set_survivors,
+         "IDs of all nodes that still have their data, such as 1,3,4. Run the command on each of them")
+      ->type_name("IDS");
+  app.add_option("--parallel", args.parallel,
+                 "Shared directory or bucket through which the survivors exchange data (default: the backup's)")
+      ->type_name("DIR|URL")
+      ->check([](const std::string& location) { return location.empty() ? "the location is empty" : ""; })
+      ->needs("--survivors");
   app.add_option("--from", args.location.url,
                  "Backup for shards without a surviving replica (default: backup.destination)")
       ->type_name("DIR|URL");
@@ -222,7 +247,7 @@ void warn_of_idle_options(const CLI::App& app, Job& job) {
           "without --at or --backup, unless the archive has a gap: pass a time before the deletion");
   warn_if(args.ignores_backup || args.location.url.empty(), "--ignore-damage", "without a backup");
   warn_if(args.is_rehearsal, "--allow-second-cluster", "with --rehearsal");
-  warn_if(args.location.url.empty(), "--key-file", "without a backup");
+  warn_if(args.location.url.empty() && args.survivors.empty(), "--key-file", "without a backup");
   const bool uses_s3 = args.location.is_s3() || args.parallel.find("://") != std::string::npos;
   for (const char* name : {"--s3-keys", "--s3-region", "--s3-ca", "--s3-proxy"})
     warn_if(!uses_s3, name, "unless the command is given the URL of an S3 bucket");

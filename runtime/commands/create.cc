@@ -19,6 +19,7 @@
 #include "runtime/cluster/identity_file.h"
 #include "runtime/commands/job.h"
 #include "runtime/media/s3/open_object_store.h"
+#include "storage/format.h"
 
 namespace chasqui::restore {
 namespace {

@@ -17,6 +17,7 @@ std::string first_line_of(const Arguments& args) {
   std::string command = absl::StrCat(args.location.url, "\n", args.parallel, "\n", args.history, "\n", args.at, "\n",
                                      args.backup, " ", args.skips_deletions, " ", args.nodes, " ", args.address, " ",
                                      args.zone, " ", args.region, args.is_rehearsal ? " rehearsal" : "");
+  for (const std::uint64_t survivor : args.survivors) absl::StrAppend(&command, " survivor ", survivor);
   if (const auto config = args.load_config(args.configs.empty() ? "" : args.configs.front()); config.ok()) {
     absl::StrAppend(&command, " ", config->cluster_id, " ", config->node_id, " ", config->nodes_per_process);
     for (const PeerEntry& peer : config->peers) absl::StrAppend(&command, " ", peer.node);
@@ -44,6 +45,10 @@ bool report_finished_restore(Job& job) {
   if (error || !result.is_object() || !storage::sync_directory(directory).ok()) return false;
   job.result = result.get_object();
   job.result["resumed"] = true;
+  if (!job.args.survivors.empty()) {
+    job.print("this recovery has already finished here: start chasquid on " + directory);
+    return true;
+  }
   job.print(absl::StrCat("this restore has already finished: start chasquid on ", directory,
                          ". To restore again, empty all data directories, and delete the folder restore-* through "
                          "which the nodes exchanged data"));

@@ -1,4 +1,5 @@
-// The file RESTORED, in which a parallel restore keeps its result until a server first opens the data directory.
+// The file RESTORED, in which a parallel restore or recovery keeps its result until a server first opens the data
+// directory.
 //
 // An operator cannot tell whether a killed command had finished. Running it again then repeats that result. This needs
 // neither the backup nor the exchange, and leaves the stores untouched.

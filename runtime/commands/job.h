@@ -23,9 +23,10 @@ struct Arguments {
   std::vector<std::string> configs;
   std::uint64_t backup = 0;
   std::string at;
-  std::string parallel;     // the location through which the nodes exchange data
-  std::uint64_t nodes = 0;  // of a parallel restore; 0: those in cluster.peers
-  std::string address;      // these three: of a node that is restored without a list of peers
+  std::string parallel;                  // the location through which the nodes exchange data
+  std::vector<std::uint64_t> survivors;  // of a recovery in which each runs its own command; ascending
+  std::uint64_t nodes = 0;               // of a parallel restore; 0: those in cluster.peers
+  std::string address;                   // these three: of a node that is restored without a list of peers
   std::string zone;
   std::string region;
   std::uint64_t keep_days = 0;

@@ -35,6 +35,18 @@ absl::StatusOr<std::unique_ptr<NewStore>> NewStore::create(const std::string& di
   return std::unique_ptr<NewStore>(new NewStore(std::move(node), cells, std::move(is_own)));
 }
 
+absl::StatusOr<std::unique_ptr<NewStore>> NewStore::open_clone(const std::string& directory, const wire::Cells& cells,
+                                                               std::uint64_t stores) {
+  storage::NodeStore::Options options;
+  options.directory = directory;
+  options.shards = cells.first_count();
+  options.stores = stores;
+  options.compacts = false;  // A compaction would rewrite the history that the links have spared.
+  options.disk.ballast_bytes_max = 0;
+  CHASQUI_ASSIGN(node, storage::NodeStore::open(options));
+  return std::unique_ptr<NewStore>(new NewStore(std::move(node), cells, nullptr));
+}
+
 state::Shard NewStore::numbers(ShardId shard) const {
   return state_.get<state::Shard>(keys::numbers(shard)).value_or(state::Shard());
 }
@@ -50,14 +62,12 @@ absl::Status NewStore::copy(ShardId shard, const storage::RocksStore& from) {
   return load(shard, [&](const backup::RowSink& sink) { return backup::scan_shard(from, shard, sink).status(); });
 }
 
-absl::Status NewStore::finish(const meta::Placement& placement, NodeId node) {
+absl::Status NewStore::finish(const meta::Placement& placement, NodeId node, std::vector<LogAppend> appends) {
   node_->store().flush_state();
-  std::vector<LogAppend> appends;
   for (const ShardId shard : state_.cells.shards()) {
-    if (!placement.holds(node, shard)) continue;
-    appends.push_back(initial_log(state_, placement, shard));
-    appends.back().id = AppendId(appends.size());
+    if (placement.holds(node, shard)) appends.push_back(initial_log(state_, placement, shard));
   }
+  for (std::size_t i = 0; i < appends.size(); ++i) appends[i].id = AppendId(i + 1);
   CHASQUI_TRY(node_->log().write(appends));
   storage::Format format = node_->format();
   format.version = storage::format_version;

@@ -17,6 +17,9 @@ class NewStore {
   static absl::StatusOr<std::unique_ptr<NewStore>> create(const std::string& directory, const wire::Cells& cells,
                                                           const std::string& cluster,
                                                           std::function<bool(ShardId)> is_own = nullptr);
+  // For a copy from storage::clone_store(). The process has `stores` open at a time.
+  static absl::StatusOr<std::unique_ptr<NewStore>> open_clone(const std::string& directory, const wire::Cells& cells,
+                                                              std::uint64_t stores);
 
   [[nodiscard]] const State& state() const { return state_; }
   [[nodiscard]] storage::NodeStore& node() { return *node_; }
@@ -26,8 +29,9 @@ class NewStore {
   [[nodiscard]] absl::Status load(ShardId shard, const std::function<absl::Status(const backup::RowSink&)>& read);
   [[nodiscard]] absl::Status copy(ShardId shard, const storage::RocksStore& from);
 
-  // Makes the rows durable, and starts the Raft log of each shard that `node` holds behind them.
-  [[nodiscard]] absl::Status finish(const meta::Placement& placement, NodeId node);
+  // Makes the rows durable, and starts the Raft log of each shard that `node` holds behind them. `appends` are
+  // written first.
+  [[nodiscard]] absl::Status finish(const meta::Placement& placement, NodeId node, std::vector<LogAppend> appends = {});
 
  private:
   NewStore(std::unique_ptr<storage::NodeStore> node, const wire::Cells& cells, std::function<bool(ShardId)> is_own);

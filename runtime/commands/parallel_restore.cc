@@ -1,9 +1,6 @@
 // `backup restore --parallel`: the I/O of one node's part. core/restore/participant.h makes the decisions.
-#include <algorithm>
 #include <boost/json.hpp>
-#include <chrono>
 #include <optional>
-#include <thread>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -12,8 +9,8 @@
 #include "net/clock.h"
 #include "runtime/backup/object_operations.h"
 #include "runtime/backup/writer.h"
-#include "runtime/base/parallel.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/commands/exchange_folder.h"
 #include "runtime/commands/finished_restore.h"
 #include "runtime/commands/restore_steps.h"
 #include "runtime/commands/roster.h"
@@ -24,8 +21,6 @@ namespace {
 
 using exchange::Summary;
 using parallel::Result;
-
-constexpr std::size_t outboxes_bytes_max = 64 << 20;
 
 std::string describe_request(const Job& job, const Request& request) {
   std::string text = absl::StrCat(build_version(), " ", request.history, " ", request.point.time_ms, " ",
@@ -72,12 +67,10 @@ class ParallelRestore {
     for (const Member& member : request_.target.members) settings.all.emplace(member.domain);
     settings.owners = owners_;
     settings.request = describe_request(job_, request_);
-    settings.nonce = storage::random_store_id();
     settings.source = job_.args.location.url;
     settings.coverage = request_.source.coverage();
     settings.resumes = resumes;
-    settings.outbox_bytes_max = std::min(backup::chunk_bytes, outboxes_bytes_max / settings.all.size());
-    settings.put_now = std::bind_front(&ParallelRestore::put_objects, this);
+    folder_.complete(settings);
     return settings;
   }
 
@@ -86,38 +79,9 @@ class ParallelRestore {
                          [this](const backup::FileRef& file) { return request_.source.copy_file(file, directory_); });
   }
 
-  absl::Status put_objects(const parallel::PutObjects& put) {
-    const backup::Repository folder = put.required.empty() ? exchange_ : exchange_.requiring(put.required);
-    return for_each_in_parallel(put.objects.size(), backup::parallel_requests,
-                                [&](std::size_t i) { return folder.put(put.objects[i].path, put.objects[i].content); });
-  }
-
-  absl::Status perform(const parallel::PutObjects& put, Result& /*result*/) { return put_objects(put); }
-
-  absl::Status perform(const parallel::ListObjects& list, Result& result) {
-    CHASQUI_ASSIGN(names, exchange_.list(list.folder));
-    result.names = std::move(names);
-    return absl::OkStatus();
-  }
-
-  absl::Status perform(const parallel::GetObject& get, Result& result) {
-    CHASQUI_ASSIGN(content, exchange_.get(get.path));
-    result.content = std::move(content);
-    return absl::OkStatus();
-  }
-
-  absl::Status perform(const parallel::RemoveObject& remove, Result& /*result*/) {
-    return exchange_.remove(remove.path);
-  }
-
-  static absl::Status perform(const parallel::Pause& pause, Result& /*result*/) {
-    std::this_thread::sleep_for(std::chrono::nanoseconds(pause.duration.ns));
-    return absl::OkStatus();
-  }
-
-  absl::Status perform(const parallel::ShowNotice& notice, Result& /*result*/) {
-    job_.notice(notice.text);
-    return absl::OkStatus();
+  template <class Operation>
+  absl::Status perform(const Operation& operation, Result& result) {
+    return folder_.perform(operation, result);
   }
 
   absl::Status perform(const parallel::SurveyBackup& /*survey*/, Result& result) {
@@ -196,6 +160,7 @@ class ParallelRestore {
   Job& job_;
   const Request& request_;
   const backup::Repository exchange_;
+  const ExchangeFolder folder_{job_, exchange_};
   const std::string& directory_;
   const ClusterPlan& plan_;
   const meta::Placement placement_;

@@ -1,8 +1,6 @@
 #include "runtime/commands/recovery_swap.h"
 
-#include <algorithm>
 #include <filesystem>
-#include <functional>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -14,31 +12,29 @@
 namespace chasqui::restore {
 namespace {
 
-constexpr const char* swap_file = "SWAP";  // in a complete work directory: the name of the folder for the old stores
+namespace fs = std::filesystem;
 
-// It has the number of survivors, so that a command which leaves one out does not recognize the swap as its own.
-std::string swap_advice(const Job& job) {
-  const std::size_t survivors = job.args.data_dirs.size();
-  return absl::StrCat("a recovery was interrupted: to finish it, run the same `chasqui cluster recover` command again",
-                      survivors > 1 ? absl::StrCat(", with all ", survivors, " data directories") : "");
+constexpr const char* prepared_file = "PREPARED";
+constexpr const char* swap_file = "SWAP";  // an exchange::Summary, whose highest_epoch is the old epoch
+constexpr std::uint64_t swap_bytes_max = 16 << 20;
+constexpr const char* advice_begin =
+    "a recovery has not finished: to finish it, run the same `chasqui cluster recover` command again";
+
+// It has the number of data directories, so that a command which leaves one out does not take the swap for its own.
+std::string lock_advice(const Job& job) {
+  const std::size_t directories = job.args.data_dirs.size();
+  return absl::StrCat(advice_begin,
+                      directories > 1 ? absl::StrCat(", with all ", directories, " data directories") : "");
 }
 
-bool is_being_swapped(const Job& job, const std::string& data_dir) {
-  return check_not_incomplete(data_dir).message() == swap_advice(job);
+bool is_swapping(const std::string& data_dir) {
+  return is_locked_for_recovery(data_dir) && fs::exists(recovery_work_dir(data_dir) + "/" + swap_file);
 }
 
-absl::StatusOr<std::string> read_pending_swap(const std::string& data_dir) {
-  return storage::read_file(recovery_work_dir(data_dir) + "/" + swap_file, 256);
-}
-
-// A name that the work directory still has is not swapped yet, so this continues from any step.
-absl::Status swap_directory(Job& job, const std::string& data_dir) {
-  namespace fs = std::filesystem;
-  const absl::StatusOr<std::string> kept = read_pending_swap(data_dir);
-  if (absl::IsNotFound(kept.status())) return absl::OkStatus();
-  CHASQUI_TRY(kept.status());
-  const std::string work = recovery_work_dir(data_dir);
-  const std::string old = data_dir + "/" + *kept;
+// A name that the run's directory still has is not swapped yet, so this continues from any step.
+absl::Status swap_directory(Job& job, const std::string& data_dir, const exchange::Summary& result) {
+  const std::string work = run_directory(data_dir, result.run());
+  const std::string old = absl::StrCat(data_dir, "/before-recovery-", result.highest_epoch());
   CHASQUI_TRY(storage::make_directory(old));
   if (fs::exists(data_dir + "/GENERATIONS")) fs::rename(data_dir + "/GENERATIONS", old + "/GENERATIONS");
   std::vector<std::string> names{"/CLUSTER", "/IDENTITY"};
@@ -49,16 +45,10 @@ absl::Status swap_directory(Job& job, const std::string& data_dir) {
     fs::rename(work + name, data_dir + name);
   }
   CHASQUI_TRY(storage::sync_directory(old));
+  CHASQUI_TRY(storage::sync_directory(work));
   CHASQUI_TRY(storage::sync_directory(data_dir));
-  fs::remove_all(work);
   job.print(absl::StrCat("the old stores are in ", old, ": delete it once the cluster works"));
   return absl::OkStatus();
-}
-
-absl::Status unlock_directory(const Job& job, const std::string& data_dir) {
-  if (!is_being_swapped(job, data_dir)) return absl::OkStatus();
-  std::filesystem::remove(data_dir + "/" + incomplete_file);
-  return storage::sync_directory(data_dir);
 }
 
 }  // namespace
@@ -67,37 +57,70 @@ std::string recovery_work_dir(const std::string& data_dir) {
   return data_dir + "/recovering";
 }
 
-absl::Status begin_swap(const Job& job, HistoryEpoch old_epoch) {
-  const std::string kept = absl::StrCat("before-recovery-", old_epoch.value());
-  for (const std::string& data_dir : job.args.data_dirs)
-    CHASQUI_TRY(storage::write_file(recovery_work_dir(data_dir), swap_file, kept));
-  for (const std::string& data_dir : job.args.data_dirs)
-    CHASQUI_TRY(storage::write_file(data_dir, incomplete_file, swap_advice(job)));
-  return absl::OkStatus();
+std::string run_directory(const std::string& data_dir, std::uint64_t run) {
+  return absl::StrCat(recovery_work_dir(data_dir), "/", run);
 }
 
-absl::Status finish_swap(Job& job) {
-  for (const std::string& data_dir : job.args.data_dirs) CHASQUI_TRY(swap_directory(job, data_dir));
-  Takeover::forget_attempt(job.args.data_dirs);
-  for (const std::string& data_dir : job.args.data_dirs) CHASQUI_TRY(unlock_directory(job, data_dir));
-  job.print("recovered: start the survivors, then add nodes with `chasqui cluster invite`");
-  return absl::OkStatus();
+bool is_locked_for_recovery(const std::string& data_dir) {
+  return std::string(check_not_incomplete(data_dir).message()).starts_with(advice_begin);
 }
 
-absl::StatusOr<bool> resume_swap(Job& job) {
-  const std::vector<std::string>& data_dirs = job.args.data_dirs;
-  if (std::ranges::none_of(data_dirs, std::bind_front(&is_being_swapped, std::cref(job)))) return false;
-  const auto may_have_served = [&job](const std::string& one) {
-    return !is_being_swapped(job, one) && read_pending_swap(one).ok();
-  };
-  if (std::ranges::any_of(data_dirs, may_have_served)) {  // Nothing is moved until all are locked, so start over.
-    for (const std::string& data_dir : data_dirs) CHASQUI_TRY(unlock_directory(job, data_dir));
-    return false;
+absl::Status check_can_recover(const std::string& data_dir) {
+  return is_locked_for_recovery(data_dir) && !is_swapping(data_dir) ? absl::OkStatus() : check_not_incomplete(data_dir);
+}
+
+// Without the lock, a server may have changed the old stores since they were prepared.
+void remove_unprepared_runs(const std::string& data_dir) {
+  const bool is_locked = is_locked_for_recovery(data_dir);
+  std::error_code missing;
+  for (const fs::directory_entry& entry : fs::directory_iterator(recovery_work_dir(data_dir), missing)) {
+    if (entry.path().filename() != local_exchange_name && !(is_locked && fs::exists(entry.path() / prepared_file)))
+      fs::remove_all(entry.path());
   }
-  job.result["resumed"] = true;
-  job.print("resuming the interrupted recovery");
-  CHASQUI_TRY(finish_swap(job));
-  return true;
+}
+
+absl::Status mark_prepared(const Job& job, const std::string& data_dir, std::uint64_t run) {
+  CHASQUI_TRY(storage::sync_directory(recovery_work_dir(data_dir)));
+  CHASQUI_TRY(storage::write_file(data_dir, incomplete_file, lock_advice(job)));
+  return storage::write_file(run_directory(data_dir, run), prepared_file, "");
+}
+
+bool is_prepared(const std::string& data_dir, std::uint64_t run) {
+  return is_locked_for_recovery(data_dir) && fs::exists(run_directory(data_dir, run) + "/" + prepared_file);
+}
+
+absl::StatusOr<std::optional<exchange::Summary>> find_swap(const Job& job) {
+  for (const std::string& data_dir : job.args.data_dirs) {
+    if (!is_swapping(data_dir)) continue;
+    if (const absl::Status lock = check_not_incomplete(data_dir); lock.message() != lock_advice(job)) return lock;
+    const std::string path = recovery_work_dir(data_dir) + "/" + swap_file;
+    CHASQUI_ASSIGN(bytes, storage::read_file(path, swap_bytes_max));
+    exchange::Summary result;
+    if (!result.ParseFromString(bytes)) return absl::DataLossError(path + " is damaged");
+    return result;
+  }
+  return std::nullopt;
+}
+
+absl::Status swap_stores(Job& job, const exchange::Summary& result) {
+  for (const std::string& data_dir : job.args.data_dirs) {  // One without the lock is complete, and may be serving.
+    if (!is_locked_for_recovery(data_dir)) continue;
+    CHASQUI_TRY(storage::write_file(recovery_work_dir(data_dir), swap_file, result.SerializeAsString()));
+  }
+  for (const std::string& data_dir : job.args.data_dirs) {
+    if (is_locked_for_recovery(data_dir)) CHASQUI_TRY(swap_directory(job, data_dir, result));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status end_swap(const Job& job) {
+  Takeover::forget_attempt(job.args.data_dirs);
+  for (const std::string& data_dir : job.args.data_dirs) {
+    if (is_locked_for_recovery(data_dir)) fs::remove(data_dir + "/" + incomplete_file);
+    CHASQUI_TRY(storage::sync_directory(data_dir));
+    fs::remove_all(recovery_work_dir(data_dir));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace chasqui::restore

@@ -103,12 +103,23 @@ absl::StatusOr<backup::ShardSnapshot> Source::find_snapshot(ShardId shard, const
       point.time_ms == INT64_MAX ? "" : " from before " + format_time(point.time_ms), ": see `chasqui backup list`"));
 }
 
-absl::StatusOr<LogPosition> Source::reach(ShardId shard) const {
-  CHASQUI_ASSIGN(snapshot, find_snapshot(shard, {}));
-  LogPosition position;
-  if (!snapshot.is_empty) {
-    CHASQUI_ASSIGN(manifest, backup::read_manifest(history_, snapshot.backup, shard));
-    position = last_position(manifest.numbers(), {});
+bool Source::continues(ShardId shard, RaftIndex applied) const {
+  return applied && archive(shard).reach(applied.value()) >= archive(shard).base();
+}
+
+absl::Status Source::catch_up(NewStore& store, ShardId shard) const {
+  return replay(store, shard, RaftIndex(UINT64_MAX), [](RaftIndex) { return false; }).status();
+}
+
+absl::StatusOr<LogPosition> Source::reach(ShardId shard, RaftIndex applied) const {
+  LogPosition position{RaftTerm(), applied};
+  if (!continues(shard, applied)) {
+    CHASQUI_ASSIGN(snapshot, find_snapshot(shard, {}));
+    position = {};
+    if (!snapshot.is_empty) {
+      CHASQUI_ASSIGN(manifest, backup::read_manifest(history_, snapshot.backup, shard));
+      position = last_position(manifest.numbers(), {});
+    }
   }
   const auto advance = [&position](RaftIndex index, const ArchivedEntry& entry) {
     position = {RaftTerm(entry.term()), index};
@@ -116,7 +127,7 @@ absl::StatusOr<LogPosition> Source::reach(ShardId shard) const {
   };
   CHASQUI_TRY(backup::read_archive(history_, shard, archive(shard), position.index,
                                    {advance, [](auto&&...) { return false; }}));
-  return position;
+  return position.term ? position : LogPosition();
 }
 
 absl::Status Source::download_to(const std::string& directory) {
@@ -251,7 +262,7 @@ absl::Status Source::load_latest(NewStore& latest, NewStore& restored, ShardId s
   } else {
     return absl::OkStatus();
   }
-  CHASQUI_TRY(replay(latest, shard, RaftIndex(UINT64_MAX), [](RaftIndex) { return false; }).status());
+  CHASQUI_TRY(catch_up(latest, shard));
   backup::ArchiveVisitor behind_gap;
   behind_gap.entry = [&](RaftIndex, const ArchivedEntry& entry) {
     log::Entry parsed;
@@ -269,13 +280,17 @@ absl::Status Source::load_latest(NewStore& latest, NewStore& restored, ShardId s
                               behind_gap);
 }
 
-absl::Status Source::copy_file(const backup::FileRef& file, const std::string& data_dir) const {
-  absl::Status status = import_file(file, data_dir, [&](storage::PartialBlob& blob) {
+absl::Status Source::try_copy_file(const backup::FileRef& file, const std::string& data_dir) const {
+  return import_file(file, data_dir, [&](storage::PartialBlob& blob) {
     return backup::read_file_parts(history_, file, [&](std::string_view bytes) {
       CHASQUI_TRY(blob.append(bytes));
       return job_->progress()(bytes.size());
     });
   });
+}
+
+absl::Status Source::copy_file(const backup::FileRef& file, const std::string& data_dir) const {
+  absl::Status status = try_copy_file(file, data_dir);
   if (status.ok()) return status;
   const bool is_awaited = backup::fault_of(status).is_missing && file.shard.value() < inventory_.shards.size() &&
                           file.stored_index > archive(file.shard).base() &&

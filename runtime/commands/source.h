@@ -32,8 +32,12 @@ class Source {
   // The snapshot of the shard for the restore point, with an ID below `below`. It may belong to an incomplete backup.
   [[nodiscard]] absl::StatusOr<backup::ShardSnapshot> find_snapshot(ShardId shard, const RestorePoint& point,
                                                                     std::uint64_t below = UINT64_MAX) const;
-  // Where restore() leads without a restore point.
-  [[nodiscard]] absl::StatusOr<LogPosition> reach(ShardId shard) const;
+  // Where catch_up() or restore() leads without a restore point. It is 0 if the backup has nothing after `applied`.
+  [[nodiscard]] absl::StatusOr<LogPosition> reach(ShardId shard, RaftIndex applied) const;
+  // Whether the archive has every entry from `applied` up to the newest snapshot, so that catch_up() suffices.
+  [[nodiscard]] bool continues(ShardId shard, RaftIndex applied) const;
+  // Applies the archived entries that the shard in `store` lacks, up to the first gap.
+  [[nodiscard]] absl::Status catch_up(NewStore& store, ShardId shard) const;
   // Downloads the rows and entries that the restore needs into `directory`, many at a time, and reads them from there.
   [[nodiscard]] absl::Status download_to(const std::string& directory);
   // Instead of that: reads many entries of the archive at a time, without storing them.
@@ -47,6 +51,8 @@ class Source {
 
   // Adds the file to a data directory, unless it is there. NotFound, after a warning, if the backup lacks it.
   [[nodiscard]] absl::Status copy_file(const backup::FileRef& file, const std::string& data_dir) const;
+  // Likewise, but it reports nothing, and returns DataLoss for any damage.
+  [[nodiscard]] absl::Status try_copy_file(const backup::FileRef& file, const std::string& data_dir) const;
 
  private:
   Source(Job& job, backup::Repository history, const RestorePoint& point)

@@ -53,11 +53,8 @@ std::vector<std::uint64_t> answering_nodes(const std::vector<PeerProcess>& nodes
 }  // namespace
 
 Takeover::Takeover(Job& job, Plan plan) : job_(job), plan_(std::move(plan)) {
-  for (const std::string& directory : plan_.survivors) {
-    if (const auto id = storage::read_file(directory + "/" + attempt_file, 64); id.ok()) unfinished_.insert(*id);
-  }
-  own_.set_id(unfinished_.empty() ? storage::random_store_id() : *unfinished_.begin());
-  own_.set_is_restore(plan_.survivors.empty());
+  own_.set_id(plan_.attempts.empty() ? storage::random_store_id() : *plan_.attempts.begin());
+  own_.set_is_restore(!plan_.is_recovery);
   if (!plan_.is_restored_cluster) own_.mutable_nodes()->Assign(plan_.kept_nodes.begin(), plan_.kept_nodes.end());
 }
 
@@ -97,7 +94,8 @@ absl::StatusOr<std::string> Takeover::find_rival() const {
     const auto other = plan_.root->read<backup::format::Successor>(folder() + name);
     if (absl::IsDataLoss(other.status())) continue;  // A command that is refused removes its record.
     CHASQUI_TRY(other.status());
-    if (!backup::is_rival(own_, unfinished_, *other)) continue;
+    if (plan_.replaces_attempts && plan_.attempts.contains(other->id())) continue;
+    if (!backup::is_rival(own_, plan_.attempts, *other)) continue;
     if (other->nodes().empty()) return "restored at " + format_time(other->time_ms());
     return absl::StrCat(other->is_restore() ? "restored on " : "recovered from ",
                         number_list("node", {other->nodes().begin(), other->nodes().end()}, 10), " at ",
@@ -126,8 +124,6 @@ absl::Status Takeover::check_is_only_successor() const {
 
 absl::Status Takeover::announce() {
   if (!plan_.root) return absl::OkStatus();
-  for (const std::string& directory : plan_.survivors)
-    CHASQUI_TRY(storage::write_file(directory, attempt_file, own_.id()));
   own_.set_time_ms(now().wall.ms);
   const std::string path = folder() + absl::BytesToHexString(own_.id());
   if (const absl::Status stored = plan_.root->put(path, own_.SerializeAsString()); !stored.ok()) {
@@ -135,13 +131,16 @@ absl::Status Takeover::announce() {
                            stored.message()));
   }
   absl::Status status = check_is_only_successor();
-  if (!status.ok() && plan_.root->remove(path).ok()) forget_attempt(plan_.survivors);
+  if (!status.ok()) plan_.root->remove(path).IgnoreError();  // a record that stays only makes others refuse
   return status;
 }
 
-bool Takeover::has_attempt(const std::string& survivor) {
-  std::error_code ignored;
-  return std::filesystem::exists(survivor + "/" + attempt_file, ignored);
+absl::Status Takeover::note_attempt(const std::string& survivor, const std::string& id) {
+  return storage::write_file(survivor, attempt_file, id);
+}
+
+std::string Takeover::read_attempt(const std::string& survivor) {
+  return storage::read_file(survivor + "/" + attempt_file, 64).value_or("");
 }
 
 void Takeover::forget_attempt(const std::vector<std::string>& survivors) {

@@ -22,8 +22,11 @@ class Takeover {
     identity::Identity ancestor;
     std::set<std::uint64_t> kept_nodes;
     std::vector<PeerProcess> discarded = {};  // as far as their addresses are known
-    std::vector<std::string> survivors = {};  // the data directories of a recovery; none: it is a restore
-    bool is_restored_cluster = false;         // a restore of several nodes
+    bool is_recovery = false;
+    bool is_restored_cluster = false;     // a restore of several nodes
+    std::set<std::string> attempts = {};  // of a recovery: the IDs of its unfinished attempts
+    // Those attempts can no longer finish, because their survivors meet in the same exchange.
+    bool replaces_attempts = false;
   };
 
   Takeover(Job& job, Plan plan);
@@ -35,10 +38,11 @@ class Takeover {
 
   // Records this successor in the backup, and checks again. Of concurrent commands, at most one succeeds.
   [[nodiscard]] absl::Status announce();
+  // Call it on each survivor of a recovery before the announcement.
+  [[nodiscard]] static absl::Status note_attempt(const std::string& survivor, const std::string& id);
+  [[nodiscard]] static std::string read_attempt(const std::string& survivor);  // "" if there is none
   // Call it once the data directories are complete. Until then, the same survivors can repeat the command.
   static void forget_attempt(const std::vector<std::string>& survivors);
-  // Whether the data directory belongs to a recovery that was announced and has not finished.
-  [[nodiscard]] static bool has_attempt(const std::string& survivor);
 
  private:
   [[nodiscard]] absl::Status refuse_running(const std::vector<std::uint64_t>& nodes, const char* evidence) const;
@@ -48,7 +52,6 @@ class Takeover {
   Job& job_;
   Plan plan_;
   backup::format::Successor own_;
-  std::set<std::string> unfinished_;
   backup::WriterWatch writers_;
 };
 

@@ -223,10 +223,13 @@ def takeover_as_the_status_advises(site):
              lambda: all(len(set(lost) & set(place)) != 1 for place in site.admin(1, "cluster")["places"]))
     assert await_step(site, "recover") == shlex.split(later)
 
+    assert later.endswith("--survivors " + ",".join(map(str, survivors)))
+
+    # The form for one machine takes the data directories of all survivors.
     site.stop(*survivors)
+    command = ["chasqui", "cluster", "recover", "--lost-nodes-are-stopped"]
     for node in survivors:
-        later = later.replace(f"CONFIG_OF_NODE_{node}", str(site.write_config(node))).replace(f"DATA_OF_NODE_{node}", str(site.data(node)))
-    command = shlex.split(later.replace("--dry-run", "--lost-nodes-are-stopped"))
+        command += ["--config", site.write_config(node), "--data-dir", site.data(node)]
     obstacle = site.data(survivors[-1]) / "before-recovery-1/store/file"
     obstacle.mkdir(parents=True)
     site.run(*command, code=1)
