@@ -84,6 +84,7 @@ enum class Concern : std::uint32_t {
   SlowNodes = 210,
   LastingFaults = 211,
   Backfill = 220,
+  Recoveries = 230,
 };
 
 __extension__ using Wide = unsigned __int128;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -387,6 +388,12 @@ struct BackupRestored {  // each store has all shards
   bool skips_deletions = false;
   std::vector<ShardId> other_shards = {};  // of the cells other than cell 0
   std::string protocol_violation = {};     // of the parallel restore; `restored` is then empty
+};
+struct ClusterRecovered {  // from copies of some processes' disks, as they are at this moment
+  ShardCount shards;
+  std::string violation;  // of the protocol; `recovered` is then null
+  const SimStore* recovered = nullptr;
+  std::set<ShardId> intact_shards = {};  // they have kept their majority
 };
 struct RecoveryChecked {  // the world has restored from the continuous backup, or has looked for gaps in it
   std::string subject;
@@ -902,7 +909,7 @@ using FactKinds = FlatVariant<
     PushServiceCalled, ChatObserved, HeartbeatLeft, ApiQueryLeft, RecoveryChecked, RunContinued, SessionObserved,
     GrantsRetried, CallObserved, OutboxObserved, SettingRequested, SettingsHeld, ScenarioEnded, ServerFaultBegan,
     ClockFrozen, ConditionsChanged, ClockResumed, SessionLags, UploadBegan, UploadEnded, LinkReported, TunnelChanged,
-    DrainBegan, HandoverBegan, ControlFrameSent, EventsSkipped, BackfillObserved>;
+    DrainBegan, HandoverBegan, ControlFrameSent, EventsSkipped, BackfillObserved, ClusterRecovered>;
 
 // Copying, moving and destroying a fact need code for every kind, so only history.cc compiles them.
 struct Fact : FactKinds {
@@ -928,7 +935,7 @@ constexpr bool is_tap =
     std::is_same_v<Known, ReadinessProbed> || std::is_same_v<Known, GroupChanged> ||
     std::is_same_v<Known, BackupRestored> || std::is_same_v<Known, RecoveryChecked> ||
     std::is_same_v<Known, RunContinued> || std::is_same_v<Known, RetentionLimited> ||
-    std::is_same_v<Known, BackfillObserved>;
+    std::is_same_v<Known, BackfillObserved> || std::is_same_v<Known, ClusterRecovered>;
 [[nodiscard]] bool is_tapped(const Fact& fact);
 
 }  // namespace chasqui::sim

@@ -79,6 +79,7 @@
 #include "sim/invariants/i76_measurements.h"
 #include "sim/invariants/i77_search.h"
 #include "sim/invariants/i78_backfill.h"
+#include "sim/invariants/i79_recoveries.h"
 
 namespace chasqui::sim {
 
@@ -201,6 +202,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   auto gaps = std::make_unique<LegalGaps>(model_);
   gaps_ = gaps.get();
   invariants_.push_back(std::move(gaps));
+  if (cluster) invariants_.push_back(std::make_unique<RecoveriesLoseNothing>(model_));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

@@ -612,6 +612,13 @@ constexpr Canary all_canaries[] = {
     {976, "backfill_closes_gap", "one page of a backfill closes its whole gap", {78}, ""},
     {980, "erased_rows_stay", "retention erases messages, but keeps their rows", {35, 50}, ""},
     {981, "floor_deletes_all", "retention also deletes group changes and deletions", {31, 35}, ""},
+    {990, "recovery_takes_shorter_log", "a recovery continues a shard from the replica that has less", {79}, "cluster"},
+    {991,
+     "recovery_keeps_laggard",
+     "a recovery keeps a replica that the log has not brought up to date",
+     {79},
+     "cluster",
+     true},
     {360, "leaver_not_flagged", "existing conversations do not notice a suspension or a deletion", {60}, ""},
     {362, "retry_not_replayed", "a retry with an Idempotency-Key fails once its recipient is deleted", {60}, ""},
 };

@@ -259,6 +259,7 @@ void Nodes::step(VirtualNode& node, Input input) {
   world_.rare_branches.set_stepping(0);
   if (plan_.is_cluster() && !(node.wrote.empty() && node.node->applied().empty())) world_.cluster_tap.step_over(node);
   world_.backups.sample(node);
+  world_.recoveries.sample();
   world_.recovery_points.observe_clock(node);
   for (const Output& output : outputs) append_bytes(output, record_);
   course_.hash(record_);

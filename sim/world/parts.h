@@ -38,6 +38,7 @@
 #include "sim/world/phones.h"
 #include "sim/world/processes.h"
 #include "sim/world/rare_branches.h"
+#include "sim/world/recoveries.h"
 #include "sim/world/recovery_points.h"
 #include "sim/world/repairs.h"
 #include "sim/world/retention.h"
@@ -79,6 +80,7 @@ struct Parts {
   Retention retention{course, *this};
   Moves moves{course, *this};
   Backups backups{course, *this};
+  Recoveries recoveries{course, *this};
   Continuation continuation{course, *this};
   Archives archives{course, *this};
   Verifications verifications{course, *this};
