@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/format/json_members.h"
 #include "core/base/number_list.h"
 #include "core/base/shell_word.h"
@@ -53,21 +54,19 @@ std::set<std::uint64_t> running_nodes(const boost::json::object& status) {
 }
 
 NextStep recovery_step(const boost::json::object& status, const std::string& data_directory) {
-  const std::string config = config_option(status);
-  NextStep step{"recover", "If that data is permanently lost, stop all nodes, and run",
-                absl::StrCat("chasqui cluster recover --dry-run", config, " --data-dir ",
+  const std::set<std::uint64_t> running = running_nodes(status);
+  NextStep step{"recover", "If that data is permanently lost, check a recovery with",
+                absl::StrCat("chasqui cluster recover --dry-run", config_option(status), " --data-dir ",
                              data_directory.empty() ? "DIR" : shell_word(data_directory))};
-  std::vector<std::uint64_t> others;
-  for (const boost::json::object& process : objects_at(status, "processes")) {
-    if (string_at(process, "state") != "linked") continue;
-    const std::uint64_t node = others.emplace_back(number_at(process, "process"));
-    if (!config.empty()) absl::StrAppend(&step.command, " --config CONFIG_OF_NODE_", node);
-    absl::StrAppend(&step.command, " --data-dir DATA_OF_NODE_", node);
+  if (running.size() <= 1) return step;
+  absl::StrAppend(&step.command, " --survivors ", absl::StrJoin(running, ","));
+  step.message = absl::StrCat("If that data is permanently lost, a recovery runs on each of ",
+                              number_list("node", {running.begin(), running.end()}, 5), ", with that node's paths. ");
+  if (!status.contains("backup")) {
+    absl::StrAppend(&step.command, " --parallel SHARED_DIR");
+    absl::StrAppend(&step.message, "SHARED_DIR is an empty directory or bucket that all of them can write to. ");
   }
-  if (!others.empty()) {
-    step.message = absl::StrCat("If that data is permanently lost, stop all nodes, copy or mount the data of ",
-                                number_list("node", others, 5), " on this machine, and run this once, only here");
-  }
+  absl::StrAppend(&step.message, "Check it first with");
   return step;
 }
 

@@ -11,6 +11,7 @@
 #include "net/clock.h"
 #include "runtime/cluster/copy_report.h"
 #include "runtime/cluster/performance_report.h"
+#include "runtime/cluster/replica_risk.h"
 #include "runtime/operations/cluster_admin.h"
 #include "runtime/operations/fault_monitor.h"
 
@@ -127,6 +128,7 @@ api::ClusterStatus ClusterAdmin::status_of(const ShardSummary& summary) const {
 
   StatusWarnings warnings = owner_.warnings();
   add_cells(status, warnings);
+  add_replica_warnings(*placement, warnings);
   add_fault_warnings(owner_.linked_reports(), nodes_.plan().process, warnings);
   if (owner_.exchange() != nullptr) add_refusal_warnings(owner_.exchange()->links().refusals(), warnings);
   if (const std::optional<boost::json::object> backup_status = backup_.status()) {

@@ -33,7 +33,7 @@ constexpr std::pair<std::string_view, const char*> public_status_members[] = {
 };
 constexpr char warnings_with_public_subject[] =
     "certificate_expiring certificate_expired cell_filling setting_differs node_degraded node_slow wrong_data "
-    "dependency_failing";
+    "dependency_failing shards_at_risk";
 constexpr char public_text_settings[] =
     "accounts.registration accounts.trust accounts.require_totp oidc.client_auth_method log.format log.level "
     "limits.profile";

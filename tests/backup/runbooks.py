@@ -18,7 +18,7 @@ def follow(site, heading, time="", s3=""):
     pages = [Page(f"docs/operating/{name}") for name in ("backup.md", "recovery.md")]
     values = {"/var/lib/chasqui": site.data(1), "/var/backups/chasqui": site.root / "backups", "/var/tmp/node": "data", "/var/tmp/": "",
               "/etc/chasqui/chasquid.toml": site.write_config(1), "/etc/chasqui/": "", "https://s3.example.org": s3,
-              "-o chasqui": "", "2027-03-01T14:30:00Z": time}
+              "-o chasqui": "", "1,3,4,6": 1, "2027-03-01T14:30:00Z": time}
 
     def blocks(language):
         texts = [text for page in pages for text in page.texts_under(heading, language)]
