@@ -208,6 +208,13 @@ exchange::Losses losses_of(const Situation& situation, const Assignment& assignm
     loss.set_process(is_from_replica ? situation.processes.at(shard.source.node).value() : 0);
     loss.set_last_index(end.index());
   }
+  state::ClusterMap map = recovered_map(situation.map, situation.survivors, situation.epoch);
+  for (const CellId cell : add_restored_cells(assignment.cells, situation.epoch, map)) {
+    exchange::Losses::MovedCell& moved = *losses.add_moved_cells();
+    moved.set_cell(cell.value());
+    moved.set_old_region(assignment.cells.find(cell)->region_name());
+    moved.set_new_region(wire::Cells(map, situation.shards).find(cell)->region_name());
+  }
   return losses;
 }
 

@@ -124,10 +124,13 @@ absl::StatusOr<std::vector<std::string>> for_each_file(
 void place_cells(Job& job, const wire::Cells& cells, HistoryEpoch epoch, state::ClusterMap& map) {
   const std::vector<CellId> moved = add_restored_cells(cells, epoch, map);
   const wire::Cells placed(map, cells.first_count());
-  for (const CellId cell : moved) {
-    job.warn(absl::StrCat("cell ", cell.value(), " was in the region ", cells.find(cell)->region_name(),
-                          ", and is now in the region ", placed.find(cell)->region_name()));
-  }
+  for (const CellId cell : moved)
+    warn_of_moved_cell(job, cell, cells.find(cell)->region_name(), placed.find(cell)->region_name());
+}
+
+void warn_of_moved_cell(Job& job, CellId cell, const std::string& old_region, const std::string& new_region) {
+  job.warn(absl::StrCat("cell ", cell.value(), " was in the region ", old_region, ", and is now in the region ",
+                        new_region));
 }
 
 void report_reapplied(Job& job, HistoryEpoch epoch, const Reapplied& counts) {

@@ -50,6 +50,7 @@ class NewStore {
 
 // Adds the cells to the map of the new cluster, and warns of those whose region it lacks.
 void place_cells(Job& job, const wire::Cells& cells, HistoryEpoch epoch, state::ClusterMap& map);
+void warn_of_moved_cell(Job& job, CellId cell, const std::string& old_region, const std::string& new_region);
 
 void report_reapplied(Job& job, HistoryEpoch epoch, const Reapplied& counts);
 

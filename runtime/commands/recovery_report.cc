@@ -84,6 +84,8 @@ absl::Status preview_recovery(Job& job, std::span<const SurvivorDirectory> direc
 
 void report_recovery(Job& job, const exchange::Summary& result) {
   report_losses(job, result.losses(), true);
+  for (const exchange::Losses::MovedCell& moved : result.losses().moved_cells())
+    warn_of_moved_cell(job, CellId(moved.cell()), moved.old_region(), moved.new_region());
   report_reapplied(job, HistoryEpoch(result.epoch()), counts_in(result));
   job.result["survivors"] = boost::json::array(result.losses().survivors().begin(), result.losses().survivors().end());
   job.result["single_copies"] = result.losses().single_copies();

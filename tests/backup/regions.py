@@ -13,6 +13,7 @@ from pyharness.backup_site import backup_site
 from pyharness.proxy import Proxy
 from pyharness.scenarios import main, manual_scenario, scenario
 from pyharness.waiting import wait_for
+from survivors import destroy, recover, stop_for_recovery
 
 NODE_OF = {"ana": 1, "beto": 2, "wanda": 4, "walter": 5}
 
@@ -102,6 +103,25 @@ def survive_partition(site, length_s, client_of_walter="chasqui"):
 @scenario
 def partition_between_regions(site):
     survive_partition(site, 25)
+
+
+@scenario
+def recovery_from_a_lost_region(site):
+    with two_regions(site):
+        site.cli("wanda", "send", "walter", "in the west", node=4)
+        site.wait_for_archive()
+        destroy(site, (4, 5, 6))
+        site.remote_addresses = {}  # A proxy accepts connections, which the recovery takes for a running node.
+        for node in site.servers:
+            site.write_config(node)
+        commands = stop_for_recovery(site)
+        for result in recover(site, commands).values():
+            assert result["warnings"] == ["cell 1 was in the region west, and is now in the region east"]
+        site.start(*commands)
+        site.wait_until_ready(*commands)
+        assert site.read("walter", "wanda") == ["in the west"]
+        wait_for("every shard has three replicas", lambda: site.has_three_replicas(1))
+        site.cluster(1, "verify")
 
 
 @manual_scenario

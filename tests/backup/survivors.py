@@ -19,6 +19,7 @@ from cells import add_cell_with_dora, check_dora
 from pyharness import processes
 from pyharness.backup_site import backup_site
 from pyharness.deployment import PASSWORD
+from pyharness.manual import Page
 from pyharness.metered_site import file_io
 from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for
@@ -53,6 +54,7 @@ def printed_command(site, node):
         return step.get("code") == "recover" and ",".join(map(str, sorted(site.servers))) in step["command"].split() and step
 
     os.makedirs("shared", exist_ok=True)
+    wait_for(f"node {node} responds", lambda: site.admin(node, "cluster"))
     return shlex.split(wait_for("the status names a recovery", recovery)["command"].replace("SHARED_DIR", str(site.root / "shared")))
 
 
@@ -235,6 +237,24 @@ def survivors_of_which_one_dies(site):
     assert site.read("beto") == ["before", "after"]
     program, *arguments = commands[dying]
     assert "already recovered" in site.run(program, *arguments, code=1).stderr
+
+
+@scenario
+def survivors_abandon_a_recovery(site):
+    """The lost nodes return after the commands have finished, but before any survivor has started."""
+    start_six(site)
+    site.send("ana", "team", "before")
+    site.wait_for_archive()
+    site.stop(*holders_to_lose(site, 2), how=signal.SIGKILL)
+    commands = stop_for_recovery(site)
+    recover(site, commands)
+    [script] = Page("docs/operating/recovery.md").texts_under("Abandon a recovery", "sh")
+    for node in commands:
+        processes.run("sh", "-ec", script.replace("/var/lib/chasqui", str(site.data(node))).replace("recovery-N", "recovery-1"))
+    for folder in (*pathlib.Path("backups").glob("recover-*"), "backups/successors"):
+        shutil.rmtree(folder)
+    resume(site, site.nodes)
+    assert site.read("beto") == ["before", "after"]
 
 
 @scenario
