@@ -163,14 +163,24 @@ def check_recovery(site: Installation, second: str, third: str) -> None:
     chat.exchange(site.url(1), site.url(2))
 
 
-@scenario
-def helm_restore(bin_dir: str) -> None:
-    site = HelmInstallation(bin_dir)
-    chat = chat_and_back_up(site)
-    site.lose(*NODES)
-    site.secrets.clear()
-    check_restore(site, chat)
+def check_recovery_of_two(site: Installation, chat: Chat, lost_node: subprocess.Popen) -> None:
+    """The third and the fourth node are lost."""
+    run(*site.chasqui(0), "cluster", "status", "--wait")
+    chat.exchange()
+    lost_node.kill()
+    site.lose(2)
+    stop_serving(site)
+    line, *rest = site.commands("Recover from several survivors")
+    [(names, command)] = re.findall(r"^printf \S+ (.*) \| xargs -P 0 -I @ (.*)", line)
+    commands = [start(f"recover-{name}", *site.interpret(shlex.split(command.replace("@", name)))) for name in names.split()]
+    assert [command.wait(180) for command in commands] == [0, 0]
+    site.follow(rest)
+    site.wait_until_ready(0, 1)
+    run(*site.chasqui(0), "cluster", "verify")
+    chat.exchange(site.url(0), site.url(1))
 
+
+def add_pod(site: HelmInstallation) -> Pod:
     site.upgrade(replicas=4)
     added = Pod(site.sandbox, site.release, 3)
     added.create()
@@ -178,7 +188,17 @@ def helm_restore(bin_dir: str) -> None:
     added.execute(*(word.replace("TOKEN", token) for word in site.release.command_in_notes("cluster join")))
     added.start_server()
     wait_for("the added pod", lambda: added.probe("readinessProbe"))
-    chat.exchange(added.url(), site.url(0))
+    return added
+
+
+@scenario
+def helm_restore(bin_dir: str) -> None:
+    site = HelmInstallation(bin_dir)
+    chat = chat_and_back_up(site)
+    site.lose(*NODES)
+    site.secrets.clear()
+    check_restore(site, chat)
+    chat.exchange(add_pod(site).url(), site.url(0))
 
 
 @scenario
@@ -208,3 +228,23 @@ def helm_recovery(bin_dir: str) -> None:
 @scenario
 def compose_recovery(bin_dir: str) -> None:
     check_recovery(ComposeInstallation(bin_dir), "node2", "node3")
+
+
+@scenario
+def helm_recovery_of_two(bin_dir: str) -> None:
+    site = HelmInstallation(bin_dir)
+    chat = chat_and_back_up(site)
+    check_recovery_of_two(site, chat, add_pod(site).process)
+
+
+@scenario
+def compose_recovery_of_two(bin_dir: str) -> None:
+    site = ComposeInstallation(bin_dir)
+    chat = chat_and_back_up(site)
+    third = site.project.services["node3"]
+    site.project.services["node4"] = third | {"volumes": [one | {"source": one["source"].replace("data3", "data4")} for one in third["volumes"]]}
+    site.follow(["docker compose exec node1 chasqui cluster invite",
+                 "docker compose run --rm --entrypoint chasqui node4 cluster join node1:7400 TOKEN --address node4:7400",
+                 "docker compose up -d node4"])
+    wait_for("the added node", lambda: site.project.is_healthy("node4"))
+    check_recovery_of_two(site, chat, site.project.processes["node4"])
