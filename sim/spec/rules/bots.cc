@@ -33,7 +33,8 @@ Login& issue_token(Step& step, Account& bot, const std::string& name, api::Token
 // The server's range of waiting events may also cover the bot's own, so an empty backlog proves nothing.
 Chat& chat_with_backlog(Step& step, Account& bot, const ConversationId& id) {
   step.stop_if(!bot.chats.contains(id), client::NOT_FOUND);
-  step.assume(!bot.chats[id].backlog.empty());
+  const auto has_expired = [&](Seq seq) { return step.state.model.is_deleted(id, seq); };
+  step.assume(!std::ranges::all_of(bot.chats[id].backlog, has_expired));
   return bot.chats[id];
 }
 
