@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/shard/apply.h"
+#include "core/shard/state_verifier.h"
 
 namespace chasqui::restore {
 namespace {
@@ -81,6 +82,13 @@ bool finish_alignment(const State& state, const ReplicaImage& own_log, const exc
   if (last_position(numbers_of(state, own_log.shard), own_log) == target) apply_log_tail(state, own_log);
   const state::Shard numbers = numbers_of(state, own_log.shard);
   return last_position(numbers, {}) == target && numbers.rolling_hash() == source_end.rolling_hash();
+}
+
+bool is_intact(const State& state, ShardId shard) {
+  shard::StateVerifier verifier;
+  state.for_each_in(keys::shard_begin(shard), keys::shard_end(shard), true,
+                    [&verifier](const keys::Parsed& /*key*/, const Row& row) { verifier.add(row.key, row.value); });
+  return shard::is_complete_copy(verifier.finish());
 }
 
 }  // namespace chasqui::restore

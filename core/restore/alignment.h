@@ -25,4 +25,7 @@ void apply_sent_entries(const State& state, const ReplicaImage& own_log, const e
 [[nodiscard]] bool finish_alignment(const State& state, const ReplicaImage& own_log,
                                     const exchange::Report::Shard& source_end);
 
+// Reads the whole shard, and compares it with its checksums.
+[[nodiscard]] bool is_intact(const State& state, ShardId shard);
+
 }  // namespace chasqui::restore

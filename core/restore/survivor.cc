@@ -203,8 +203,13 @@ Step Survivor::keep_replicas() {
     run_.kept[id].emplace_back(end.node());
     const NodeId node = own_follower_of(id);
     if (!node) continue;
-    if (finish_alignment(host_.checkpoint(node), host_.log(node, id), end) || CHASQUI_CANARY("recovery_keeps_laggard"))
-      *own.add_shards() = end_of(host_.checkpoint(node), id, node);
+    const bool is_aligned = finish_alignment(host_.checkpoint(node), host_.log(node, id), end);
+    const Report::Shard reached = end_of(host_.checkpoint(node), id, node);
+    if (is_aligned || CHASQUI_CANARY("recovery_keeps_laggard")) {
+      *own.add_shards() = reached;
+    } else if (reached.index() == end.index() && reached.term() == end.term()) {
+      *own.add_differing() = reached;
+    }
   }
   Reports all;
   const absl::Status status;
@@ -212,7 +217,30 @@ Step Survivor::keep_replicas() {
   for (const auto& [process, report] : all) {
     for (const Report::Shard& follower : report.shards())
       run_.kept.at(ShardId(follower.shard())).emplace_back(follower.node());
+    for (const Report::Shard& follower : report.differing()) {
+      exchange::Losses::Shard& dropped = *run_.differences.add_differing();
+      dropped.set_shard(follower.shard());
+      dropped.set_process(process.value());
+    }
   }
+  if (!run_.differences.differing().empty()) CHASQUI_AWAIT_STEP(verify_disputed_sources());
+  co_return absl::OkStatus();
+}
+
+// One of two replicas that differ is damaged. Before the other is dropped, the source must match its checksums.
+Step Survivor::verify_disputed_sources() {
+  absl::Status status;
+  for (const exchange::Losses::Shard& dropped : run_.differences.differing()) {
+    const ShardId id(dropped.shard());
+    const NodeId source = run_.kept.at(id).front();
+    if (!is_own(source) || is_intact(host_.checkpoint(source), id)) continue;
+    status = absl::FailedPreconditionError(
+        absl::StrCat("the replica of shard ", id.value(), " is damaged, and differs from that of node ",
+                     dropped.process(), ": leave node ", settings_.self.value(), " out of the recovery"));
+  }
+  const Report nothing;
+  Reports all;
+  CHASQUI_AWAIT_STEP(share("verify", status, nothing, all));
   co_return absl::OkStatus();
 }
 
@@ -235,6 +263,7 @@ Step Survivor::agree() {
     run_.agreed.MergeFrom(*claimed);
     CHASQUI_ASSERT(claimed->epoch() > run_.situation.epoch.value(), "a recovery raises the history epoch (R14)");
     exchange::Losses& losses = *run_.agreed.mutable_losses() = losses_of(run_.situation, run_.assignment, run_.ends);
+    losses.MergeFrom(run_.differences);
     const auto is_single = [](const auto& shard) { return shard.second.size() == 1; };
     losses.set_single_copies(static_cast<std::uint32_t>(std::ranges::count_if(run_.kept, is_single)));
   }

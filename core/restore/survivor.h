@@ -44,6 +44,7 @@ class Survivor {
     Assignment assignment;
     std::map<ShardId, exchange::Report::Shard> ends;  // of the sources
     std::map<ShardId, std::vector<NodeId>> kept;
+    exchange::Losses differences;                      // only its `differing`
     std::map<std::string, std::string> missing_files;  // hashes, by the keys of the rows of this process's sources
     Summary agreed;
     state::ClusterMap map;
@@ -56,6 +57,7 @@ class Survivor {
   Step assign();
   Step align();
   Step keep_replicas();
+  Step verify_disputed_sources();
   Step agree();
   Step reconcile(Summary& counts);
   Step prepare(const Summary& counts);

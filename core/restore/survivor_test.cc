@@ -109,6 +109,36 @@ TEST(Survivors, exchange_no_more_for_ten_times_the_messages) {
   EXPECT_LT(exchanged_bytes(), young + young / 4);
 }
 
+// The replicas of one shard have other rolling hashes. With `damages_source`, the source also lacks a row.
+absl::StatusOr<restore::exchange::Losses> recover_differing_replicas(bool damages_source) {
+  SixNodes six;
+  six.write_to_all(1);
+  restoring::DamagedCluster cluster = six.damage();
+  const auto survives = [&cluster](NodeId node) { return cluster.survivors.contains(ProcessId(node.value())); };
+  for (const ConversationId& chat : six.chats) {
+    const ShardId shard = shard_of(chat, six.world.shards());
+    std::vector<NodeId> holders = six.world.placement(1).replicas_of(shard);
+    std::erase_if(holders, std::not_fn(survives));
+    if (holders.size() < 2) continue;
+    MemStore::Rows& rows = cluster.survivors.at(ProcessId(holders[0].value())).nodes.at(holders[0]).rows;
+    state::Shard numbers = restoring::SurvivorMachine::numbers_in(rows, shard).value();
+    numbers.set_rolling_hash(~numbers.rolling_hash());
+    rows[keys::numbers(shard)] = numbers.SerializeAsString();
+    if (damages_source) rows.erase(keys::event(shard, chat, Seq(1)));
+    cluster.rotten_shards.insert(shard);
+    break;
+  }
+  restoring::RecoveringNodes nodes(cluster, 1, 0, false);
+  EXPECT_EQ(nodes.run(), "");
+  if (!nodes.result()) return nodes.refusal();
+  return nodes.result()->losses();
+}
+
+TEST(Survivors, drop_a_differing_replica_only_for_an_intact_one) {
+  EXPECT_GT(recover_differing_replicas(false).value().differing_size(), 0);
+  EXPECT_NE(recover_differing_replicas(true).status().message().find("is damaged"), std::string::npos);
+}
+
 TEST(Survivors, refuse_if_every_shard_has_its_majority) {
   SixNodes six;
   six.write_to_all(1);

@@ -5,7 +5,8 @@
 //
 // - All remaining survivors switch to the same result, and none does so before all have prepared it.
 // - The replicas of a shard are identical, and their checksums are right.
-// - A shard stays on the nodes that had it. A follower is kept if the source's log reaches back to it.
+// - A shard stays on the nodes that had it. A follower is kept if the source's log reaches back to it, unless
+//   one of the two has rotted.
 // - A file is lost only if no survivor has it, and the holders of its shard have each of the others.
 #pragma once
 
@@ -198,8 +199,10 @@ class RecoveringNodes : FaultyExchange {
   }
 
   void check_refusal() {
-    const bool is_known = refusal_.message().find("every shard has a majority") != std::string::npos ||
-                          refusal_.message().find("has no surviving replica") != std::string::npos;
+    const bool is_known =
+        refusal_.message().find("every shard has a majority") != std::string::npos ||
+        refusal_.message().find("has no surviving replica") != std::string::npos ||
+        (refusal_.message().find("is damaged") != std::string::npos && !cluster_.rotten_shards.empty());
     expect(is_known, absl::StrCat("the recovery is refused: ", refusal_.message()));
   }
 
@@ -269,8 +272,19 @@ class RecoveringNodes : FaultyExchange {
       };
       if (old.last == end || std::ranges::all_of(olds, reaches)) reached.insert(process_of(old.node));
     }
+    for (const restore::exchange::Losses::Shard& dropped : result_->losses().differing()) {
+      if (ShardId(dropped.shard()) != shard) continue;
+      expect(cluster_.rotten_shards.contains(shard), name + " has replicas that differ after the same entries");
+      reached.erase(ProcessId(dropped.process()));
+    }
+    std::string logs;
+    for (const Old& old : olds) {
+      absl::StrAppend(&logs, "; node ", old.node.value(), " had entries ", old.first.value(), " to ",
+                      old.last.index.value(), " of term ", old.last.term.value(), ", and had applied ",
+                      old.applied.value());
+    }
     expect(olds.size() > meta::replicas_wanted || nodes.size() >= reached.size(),
-           name + " has dropped a replica that the log could bring up to date");
+           name + " has dropped a replica that the log could bring up to date" + logs);
   }
 
   void check_files(ShardId shard, const std::vector<NodeId>& nodes) {

@@ -33,6 +33,7 @@ struct DamagedCluster {
   std::optional<wire::Cells> backup_cells = {};  // nullopt: there is no backup
   MemStore backup = {};
   std::set<std::string> backup_files = {};
+  std::set<ShardId> rotten_shards = {};  // their replicas may differ
 };
 
 // What a survivor starts on.

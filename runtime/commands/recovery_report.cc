@@ -84,6 +84,10 @@ absl::Status preview_recovery(Job& job, std::span<const SurvivorDirectory> direc
 
 void report_recovery(Job& job, const exchange::Summary& result) {
   report_losses(job, result.losses(), true);
+  for (const exchange::Losses::Shard& dropped : result.losses().differing()) {
+    job.warn(absl::StrCat("the replica of shard ", dropped.shard(), " on node ", dropped.process(),
+                          " differed from the verified one, and is copied again: check that node's disk"));
+  }
   for (const exchange::Losses::MovedCell& moved : result.losses().moved_cells())
     warn_of_moved_cell(job, CellId(moved.cell()), moved.old_region(), moved.new_region());
   report_reapplied(job, HistoryEpoch(result.epoch()), counts_in(result));

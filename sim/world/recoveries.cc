@@ -122,6 +122,9 @@ void Recoveries::recover() const {
   }
   if (cluster.survivors.empty()) return;
   if (has_backup) add_backup(cluster);
+  for (const Item& item : plan_.items) {
+    if (item.kind == ItemKind::Rot && item.at <= now()) cluster.rotten_shards.emplace(item.object % plan_.shards);
+  }
 
   testing::restoring::RecoveringNodes nodes(cluster, plan_.seed, processes > 20 ? 2 : dice.roll(1, 5), has_backup);
   SimStore recovered;
