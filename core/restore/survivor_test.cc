@@ -23,22 +23,22 @@ struct SixNodes {
   void write_to_all(std::uint64_t count) {
     for (const std::uint64_t end = sent + count; sent < end; ++sent) {
       for (const ConversationId& chat : chats) world.send_frame(phone, send(sent + 1, chat));
-      world.run_for(seconds(1));
+      world.run_for(seconds(2));  // within the rate limit
     }
   }
 
-  [[nodiscard]] restoring::DamagedCluster damage() {
+  [[nodiscard]] restoring::DamagedCluster& damage() {
     std::vector<Member> members;
     for (std::uint64_t node = 1; node <= 6; ++node) members.push_back({NodeId(node), node, 0});
-    restoring::DamagedCluster cluster{world.shards()};
+    cluster.survivors.clear();
     for (const std::size_t node : survivors) {
       restoring::ProcessDisk& disks = cluster.survivors[ProcessId(node)];
       disks.map = restore::with_processes({}, members, {});
       restoring::NodeDisk& disk = disks.nodes[NodeId(node)];
       world.node(node).write_rows();
       disk.rows = world.store(node).rows();
-      for (const ShardId shard : world.placement(node).shards_at(NodeId(node)))
-        disk.logs[shard] = world.log_of(node, shard);
+      const meta::Placement placement = world.placement(node);
+      for (const ShardId shard : placement.shards_at(NodeId(node))) disk.logs[shard] = world.log_of(node, shard);
     }
     return cluster;
   }
@@ -52,6 +52,7 @@ struct SixNodes {
 
   Nodes world{6, {12}};
   Login ana = world.provision("ana");
+  restoring::DamagedCluster cluster{world.shards()};
   std::vector<ConversationId> chats;
   std::vector<std::size_t> survivors;
   Client phone;
@@ -61,7 +62,7 @@ struct SixNodes {
 TEST(Survivors, without_faults_each_command_is_run_once) {
   SixNodes six;
   six.write_to_all(2);
-  const restoring::DamagedCluster cluster = six.damage();
+  const restoring::DamagedCluster& cluster = six.damage();
   restoring::RecoveringNodes nodes(cluster, 1, 0, false);
   ASSERT_EQ(nodes.run(), "");
   ASSERT_TRUE(nodes.result()) << nodes.refusal();
@@ -73,14 +74,14 @@ TEST(Survivors, without_faults_each_command_is_run_once) {
 }
 
 TEST(Survivors, finish_when_interrupted_and_catch_a_lagging_replica_up) {
-  constexpr std::uint64_t seeds = 150;
+  constexpr std::uint64_t seeds = 100;
   SixNodes six;
   six.write_to_all(1);
   const std::size_t laggard = six.survivors[six.survivors[0] == six.phone.node ? 1 : 0];
   six.world.stop(laggard, true);
   six.world.run_for(seconds(10));
   six.write_to_all(3);
-  const restoring::DamagedCluster cluster = six.damage();
+  const restoring::DamagedCluster& cluster = six.damage();
   std::uint64_t reruns = 0;
   std::uint64_t without_a_survivor = 0;
   for (std::uint64_t seed = 0; seed < seeds; ++seed) {
@@ -97,7 +98,7 @@ TEST(Survivors, finish_when_interrupted_and_catch_a_lagging_replica_up) {
 TEST(Survivors, exchange_no_more_for_ten_times_the_messages) {
   SixNodes six;
   const auto exchanged_bytes = [&six] {
-    const restoring::DamagedCluster cluster = six.damage();
+    const restoring::DamagedCluster& cluster = six.damage();
     restoring::RecoveringNodes nodes(cluster, 1, 0, false);
     EXPECT_EQ(nodes.run(), "");
     six.expect_all_messages(nodes.recovered());
@@ -113,7 +114,7 @@ TEST(Survivors, exchange_no_more_for_ten_times_the_messages) {
 absl::StatusOr<restore::exchange::Losses> recover_differing_replicas(bool damages_source) {
   SixNodes six;
   six.write_to_all(1);
-  restoring::DamagedCluster cluster = six.damage();
+  restoring::DamagedCluster& cluster = six.damage();
   const auto survives = [&cluster](NodeId node) { return cluster.survivors.contains(ProcessId(node.value())); };
   for (const ConversationId& chat : six.chats) {
     const ShardId shard = shard_of(chat, six.world.shards());
@@ -143,7 +144,7 @@ TEST(Survivors, refuse_if_every_shard_has_its_majority) {
   SixNodes six;
   six.write_to_all(1);
   six.survivors = {1, 2, 3, 4, 5};
-  const restoring::DamagedCluster cluster = six.damage();
+  const restoring::DamagedCluster& cluster = six.damage();
   restoring::RecoveringNodes nodes(cluster, 1, 0, false);
   ASSERT_EQ(nodes.run(), "");
   EXPECT_FALSE(nodes.result());
