@@ -69,8 +69,14 @@ bool Stores::can_spare(std::uint32_t node) const {
 
 std::string Stores::who_is_out() const {
   if (out_.empty() || !can_be_replaced() || options_.canary == "wiped_same_id") return {};
-  const auto out = std::ranges::find_if(out_, [this](const auto& replica) {  // unless the shard has moved away
-    return std::ranges::count(course_.shape().wanted(static_cast<std::uint32_t>(replica.second.value())),
+  // A cluster whose level is too low for a replacement raises it without the lost node, which then needs an upgrade.
+  const auto is_too_old = [this](std::uint32_t node) {
+    return std::ranges::any_of(world_.nodes,
+                               [&](const auto& other) { return other->store_level > world_.nodes[node]->level; });
+  };
+  const auto out = std::ranges::find_if(out_, [&](const auto& replica) {  // unless the shard has moved away
+    return !is_too_old(replica.first) &&
+           std::ranges::count(course_.shape().wanted(static_cast<std::uint32_t>(replica.second.value())),
                               replica.first) > 0;
   });
   if (out == out_.end()) return {};

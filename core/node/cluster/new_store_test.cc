@@ -81,6 +81,23 @@ TEST(NewStore, a_node_that_is_lost_amid_an_upgrade_is_replaced_once_the_others_a
   EXPECT_TRUE(world.node(3).ready());
 }
 
+TEST(NewStore, replacing_the_last_old_node_does_not_finalize_an_upgrade) {
+  constexpr std::uint32_t old = levels::newest - 1;
+  testing::Nodes world(3, {2}, testing::short_logs(), {levels::newest, levels::newest, old});
+  world.run_for(seconds(10));
+  world.lose_store(3);
+  ASSERT_TRUE(world.restart_as(3, old));
+  world.kill(2);
+  EXPECT_NE(world.say_replaced(1, 3).code, 0U);
+  world.restart(2);
+  world.run_for(seconds(10));
+  EXPECT_EQ(world.say_replaced(1, 3).code, 0U);
+  world.run_for(seconds(25));
+  EXPECT_TRUE(world.node(3).ready());
+  world.kill(1);
+  EXPECT_TRUE(world.restart_as(1, old));
+}
+
 TEST(NewStore, it_takes_the_whole_state_where_the_logs_begin_later) {
   Town t;
   const auto phone = t.world.connect(1, t.ana);
