@@ -178,6 +178,7 @@ absl::Status Exchange::note_entries(const Names& names) {
   std::map<ProcessId, Names> entries;
   for (const std::string& name : names) entries[ProcessId(leading_number(name))].push_back(name);
   entered_.clear();
+  dissenters_.clear();
   for (const auto& [node, own] : entries) {
     if (own.size() > 1) continue;  // it is starting again
     const Names parts = absl::StrSplit(own.front(), '-');
@@ -187,6 +188,8 @@ absl::Status Exchange::note_entries(const Names& names) {
       entered_[node] = coverage;
     } else if (node == coordinator() && !settings_.is_recovery) {
       return other_request(node);
+    } else {
+      dissenters_.insert(node);
     }
   }
   if (entered_.size() == settings_.all.size()) newest_run_ = 1 + (xxh3_64(absl::StrJoin(names, " ")) >> 17);
@@ -216,8 +219,12 @@ Step Exchange::pause(Wait& wait, const std::set<ProcessId>& wanted, const std::s
   std::ranges::set_difference(wanted, found, std::back_inserter(missing));
   if (channel_.now() >= wait.notice_at && !missing.empty()) {
     wait.notice_at = channel_.now() + seconds(60);
-    const Operation notice = ShowNotice{absl::StrCat("waiting for ", describe_nodes(missing), " to ", wait.activity,
-                                                     "; if the command has ended there, run it again")};
+    std::string text = absl::StrCat("waiting for ", describe_nodes(missing), " to ", wait.activity,
+                                    "; if the command has ended there, run it again");
+    if (!dissenters_.empty())
+      absl::StrAppend(&text, ". It was started with other options on ",
+                      describe_nodes({dissenters_.begin(), dissenters_.end()}));
+    const Operation notice = ShowNotice{std::move(text)};
     CHASQUI_AWAIT_STEP(channel_.perform(notice));
   }
   const Operation backoff = Pause{wait.pause};
@@ -280,9 +287,8 @@ Step Exchange::share(const std::string& step, const exchange::Report& own, std::
   const std::string folder = absl::StrCat(run_, "/", step, "/");
   const std::string own_path = absl::StrCat(folder, settings_.self.value());
   CHASQUI_AWAIT_STEP(put(own_path, own));
-  const std::string activity = "finish the step " + step;
   Names names;
-  CHASQUI_AWAIT_STEP(wait_in_run(activity.c_str(), settings_.all, folder, writers_of, names));
+  CHASQUI_AWAIT_STEP(wait_in_run("continue the recovery", settings_.all, folder, writers_of, names));
   for (const ProcessId node : settings_.all) {
     const std::string path = absl::StrCat(folder, node.value());
     exchange::Report& report = all[node];

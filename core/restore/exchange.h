@@ -111,6 +111,7 @@ class Exchange {
   const std::string request_;  // its hash
   const std::string entry_;
   std::map<ProcessId, Coverage> entered_;  // the nodes that have exactly one entry, with this request
+  std::set<ProcessId> dissenters_;         // those with another request
   std::uint64_t newest_run_ = 0;           // of the last listing in which all nodes had entered
   std::uint64_t run_ = 0;                  // in which this node takes part
   std::uint64_t round_ = 0;

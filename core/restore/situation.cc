@@ -151,7 +151,8 @@ absl::StatusOr<Situation> combine_surveys(const std::map<ProcessId, exchange::Su
 
 absl::Status no_surviving_replica(ShardId shard) {
   return absl::FailedPreconditionError(
-      absl::StrCat("shard ", shard.value(), " has no surviving replica: name a backup with --from"));
+      absl::StrCat("shard ", shard.value(),
+                   " has no surviving replica: name every node that still has its data, or a backup with --from"));
 }
 
 absl::StatusOr<Assignment> assign_shards(const Situation& situation, const std::vector<state::Cell>& backup_cells) {
@@ -195,6 +196,7 @@ exchange::Losses losses_of(const Situation& situation, const Assignment& assignm
   for (const state::Process& process : situation.map.processes()) {
     if (situation.survivors.contains(ProcessId(process.number()))) {
       losses.add_survivors(process.number());
+      if (process.standing() == state::Process::REMOVED) losses.add_readmitted(process.number());
     } else if (process.standing() != state::Process::REMOVED) {
       losses.add_lost_processes(process.number());
     }

@@ -44,8 +44,7 @@ Step Survivor::recover() {
   const std::vector<std::uint64_t> survivors(result().losses().survivors().begin(),
                                              result().losses().survivors().end());
   co_return absl::AlreadyExistsError(absl::StrCat(
-      "nothing was changed, because this cluster was already recovered from ", number_list("node", survivors, 10),
-      ". Let this machine join that one with an empty data directory"));
+      "nothing was changed, because this cluster was already recovered from ", number_list("node", survivors, 10)));
 }
 
 Step Survivor::take_part_in_run() {

@@ -27,8 +27,8 @@ void warn_of_shards_with(std::size_t replicas, const char* subject, const char* 
   const std::vector<std::uint64_t> nodes(holders.begin(), holders.end());
   warnings.push_back(
       {"shards_at_risk", subject, nodes,
-       absl::StrCat("There ", risk, ": ", number_list("shard", shards, named_max), ". Keep ",
-                    number_list("node", nodes, named_max), " running until `chasqui cluster status --wait` returns.")});
+       absl::StrCat("There ", risk, ": ", number_list("shard", shards, named_max), ". They need ",
+                    number_list("node", nodes, named_max), " until `chasqui cluster status --wait` returns.")});
 }
 
 }  // namespace

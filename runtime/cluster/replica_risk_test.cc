@@ -27,7 +27,7 @@ TEST(ReplicaRisk, names_a_shard_until_its_copies_are_complete) {
   const StatusWarnings warnings = warnings_of(cluster);
   ASSERT_EQ(warnings.size(), 2U);
   EXPECT_EQ(warnings[0].subject, "one_replica");
-  EXPECT_NE(warnings[0].message.find(": shard 3. Keep node 2 running"), std::string::npos) << warnings[0].message;
+  EXPECT_NE(warnings[0].message.find(": shard 3. They need node 2 until"), std::string::npos) << warnings[0].message;
   EXPECT_EQ(warnings[1].nodes, (std::vector<std::uint64_t>{2, 4}));
   ASSERT_GE(cluster.run(), 0);
   EXPECT_TRUE(warnings_of(cluster).empty());

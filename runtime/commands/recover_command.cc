@@ -68,7 +68,8 @@ absl::StatusOr<Directories> open_directories(Job& job, bool is_preview) {
 }
 
 // Returns the exchange, and its path. Attempts with different survivors share it, so that only one can succeed.
-absl::StatusOr<std::pair<backup::Repository, std::string>> open_exchange(Job& job, const SurvivorDirectory& first) {
+absl::StatusOr<std::pair<backup::Repository, std::string>> open_exchange(Job& job, const SurvivorDirectory& first,
+                                                                         bool is_probed) {
   backup::Location location;
   std::string folder = local_exchange_name;
   if (meets_others(job.args)) {
@@ -80,8 +81,18 @@ absl::StatusOr<std::pair<backup::Repository, std::string>> open_exchange(Job& jo
     std::filesystem::remove_all(location.url + "/" + folder);
     CHASQUI_TRY(storage::make_directory(location.url));
   }
-  CHASQUI_ASSIGN(root, job.open_root(location));
-  return std::pair(root.folder(folder), absl::StrCat(location.url, location.url.ends_with('/') ? "" : "/", folder));
+  const absl::StatusOr<backup::Repository> root = job.open_root(location);
+  absl::Status status = root.status();
+  if (const std::string probe = absl::StrCat(folder, "-probe-", first.plan.process.value()); status.ok() && is_probed) {
+    status = root->put(probe, "");
+    if (status.ok()) status = root->remove(probe);
+  }
+  if (!status.ok()) {
+    return absl::Status(status.code(),
+                        absl::StrCat("the survivors cannot meet in ", location.url, ": ", status.message(),
+                                     ". Pass --parallel with a directory or bucket that all can write to"));
+  }
+  return std::pair(root->folder(folder), absl::StrCat(location.url, location.url.ends_with('/') ? "" : "/", folder));
 }
 
 absl::Status play_survivor(Job& job, const SurvivorDirectory& own, const Directories& directories,
@@ -111,11 +122,17 @@ absl::Status play_survivor(Job& job, const SurvivorDirectory& own, const Directo
 // Returns the published result, for which all of the job's data directories are prepared.
 absl::StatusOr<Summary> prepare_stores(Job& job) {
   CHASQUI_ASSIGN(directories, open_directories(job, false));
-  CHASQUI_ASSIGN(exchange, open_exchange(job, directories.front()));
+  CHASQUI_ASSIGN(exchange, open_exchange(job, directories.front(), false));
   const ExchangeFolder folder(job, exchange.first);
   if (meets_others(job.args)) {
     job.result["exchange"] = exchange.second;
     job.notice("the survivors meet in " + exchange.second);
+    CHASQUI_ASSIGN(entries, exchange.first.list("entered/"));
+    if (entries.empty() && is_locked_for_recovery(directories.front().path)) {
+      job.warn(
+          "this node has prepared a recovery, but that folder has no trace of it. If the other survivors have finished "
+          "and the folder was deleted, this node cannot follow them: end this command, and treat the node as lost");
+    }
   }
   std::atomic<bool> is_cancelled{false};
   std::vector<Summary> results(directories.size());
@@ -138,17 +155,15 @@ absl::StatusOr<Summary> prepare_stores(Job& job) {
     if (is_refused && one.survey.attempt().empty()) Takeover::forget_attempt({one.path});
   }
   if (!absl::IsAlreadyExists(status)) return status;
-  return absl::FailedPreconditionError(absl::StrCat(status.message(),
-                                                    ". If that one is stopped and will never run again, delete ",
-                                                    exchange.second, ", and pass --allow-second-cluster"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      status.message(), ", as ", exchange.second,
+      " records. If one of them has started since, let this machine join them with an empty data directory. "
+      "Otherwise, see \"Abandon a recovery\" in docs/operating/recovery.md"));
 }
 
 absl::Status preview(Job& job) {
   CHASQUI_ASSIGN(directories, open_directories(job, job.args.is_dry_run));
-  if (meets_others(job.args)) {
-    CHASQUI_ASSIGN(exchange, open_exchange(job, directories.front()));
-    CHASQUI_TRY(exchange.first.list("result/").status());
-  }
+  if (meets_others(job.args)) CHASQUI_TRY(open_exchange(job, directories.front(), true).status());
   CHASQUI_TRY(preview_recovery(job, directories));
   if (!job.args.is_dry_run) {
     return absl::FailedPreconditionError(
@@ -163,13 +178,17 @@ absl::Status preview(Job& job) {
 }
 
 void print_next_steps(Job& job, const exchange::Losses& losses) {
+  if (losses.single_copies() > 0)
+    job.print(absl::StrCat("shards that have only one replica for now: ", losses.single_copies(), " of ",
+                           losses.shard_count()));
   if (losses.survivors().size() < 3) {
     job.print("recovered: start the survivors, then add nodes with `chasqui cluster invite`");
   } else {
     job.print("recovered: start the survivors. They then rebuild the missing replicas: see `chasqui cluster status`");
   }
   if (job.result.contains("exchange"))
-    job.print(absl::StrCat("when all have started, delete ", job.result.at("exchange").as_string().c_str()));
+    job.print(absl::StrCat("when `chasqui cluster verify` has passed with all survivors, delete ",
+                           job.result.at("exchange").as_string().c_str()));
 }
 
 // Returns false if it has finished an earlier recovery with other survivors instead.

@@ -48,7 +48,7 @@ absl::StatusOr<Takeover> plan_takeover(Job& job, const SurvivorDirectory& direct
   });
   if (plan.discarded.empty()) {
     return absl::FailedPreconditionError(
-        "every shard has a majority on these nodes, and the cluster has no others: start them");
+        "every shard has a majority, because the cluster has no nodes but the named ones: start chasquid");
   }
   plan.is_recovery = true;
   plan.attempts = situation.attempts;
@@ -77,10 +77,13 @@ absl::StatusOr<RecoveryBackup> RecoveryBackup::open(Job& job, std::span<const Su
   CHASQUI_ASSIGN(root, job.open_root(location));
   found.root = std::make_unique<backup::Repository>(root);
   absl::Status first_error;
+  const absl::StatusOr<std::vector<std::string>> names = root.histories();
   for (const HistoryEpoch epoch : continued_epochs(situation)) {
-    const auto history = root.open_history(backup::history_name(epoch, directories.front().format.cluster));
+    const std::string name = backup::history_name(epoch, directories.front().format.cluster);
+    const auto history = root.open_history(name);
     auto source = history.ok() ? Source::open(job, *history, {}) : history.status();
     first_error.Update(source.status());
+    if (names.ok() && std::ranges::count(*names, name) == 0) continue;  // no server has started in that epoch
     if (absl::IsNotFound(source.status()) || absl::IsFailedPrecondition(history.status())) continue;
     if (!source.ok()) break;
     CHASQUI_ASSIGN(owner, backup::read_owner(*history));

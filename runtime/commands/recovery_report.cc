@@ -15,6 +15,8 @@ namespace {
 // Unless `is_exact`, the positions of the replicas are unknown.
 void report_losses(Job& job, const exchange::Losses& losses, bool is_exact) {
   job.print(absl::StrCat("nodes that are declared lost and removed: ", absl::StrJoin(losses.lost_processes(), ", ")));
+  for (const std::uint64_t node : losses.readmitted())
+    job.warn(absl::StrCat("node ", node, " had been removed, and naming it as a survivor makes it a member again"));
   boost::json::array at_risk;
   std::map<std::string, std::uint64_t> shards_by_origin;
   for (const exchange::Losses::Shard& shard : losses.shards()) {

@@ -47,7 +47,7 @@ absl::Status swap_directory(Job& job, const std::string& data_dir, const exchang
   CHASQUI_TRY(storage::sync_directory(old));
   CHASQUI_TRY(storage::sync_directory(work));
   CHASQUI_TRY(storage::sync_directory(data_dir));
-  job.print(absl::StrCat("the old stores are in ", old, ": delete it once the cluster works"));
+  job.print(absl::StrCat("the old stores are in ", old, ": delete that folder once the cluster works"));
   return absl::OkStatus();
 }
 

@@ -20,9 +20,9 @@ absl::Status read_formats(const PeerMemory& memory, SurvivorDirectory& directory
     CHASQUI_ASSIGN(format, storage::read_format(store_directory_in(directory.path, place)));
     const NodeId node = directory.plan.nodes[place];
     if (known.contains(node) && known.at(node) != format.store) {
-      return absl::InvalidArgumentError(absl::StrCat(directory.path, " is not the store of node ",
-                                                     directory.plan.process.value(),
-                                                     ": pass --config and --data-dir in the same order"));
+      return absl::InvalidArgumentError(
+          absl::StrCat(directory.path, " is not the store of node ", directory.plan.process.value(),
+                       ": pass each node's own --config with its --data-dir, in the same order"));
     }
     if (place == 0) directory.format = format;
   }
@@ -52,7 +52,9 @@ absl::StatusOr<SurvivorDirectory> SurvivorDirectory::read(const Arguments& args,
   state::ClusterMap map;
   if (memory.nodes_per_process() == 0 || !map.ParseFromString(memory.map())) {
     return absl::FailedPreconditionError(
-        path + " is not the data directory of a cluster's node: use `chasqui backup restore` for a standalone server");
+        path +
+        " is not the data directory of a cluster's node: mount its disk, or do not name this node as a survivor. For a "
+        "standalone server, use `chasqui backup restore`");
   }
   if (!member.ok() && config.cluster_id.empty())
     return absl::InvalidArgumentError(absl::StrCat("pass the configuration of ", path, " with --config"));

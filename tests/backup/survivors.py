@@ -77,6 +77,12 @@ def stop_for_recovery(site):
     return {node: [word.replace("--dry-run", "--lost-nodes-are-stopped") for word in command] for node, command in commands.items()}
 
 
+def naming(survivors, commands):
+    """Returns the commands of these survivors, which name only them."""
+    before, after = ",".join(map(str, commands)), ",".join(map(str, survivors))
+    return {node: [after if word == before else word for word in commands[node]] for node in survivors}
+
+
 def launch(site, node, command, **options):
     return processes.running([*on_own_machine(site, node, command), "--json"], site.root / f"recover-{node}.log", stdout=subprocess.PIPE, **options)
 
@@ -230,13 +236,49 @@ def survivors_of_which_one_dies(site):
         wait_for("the last survivor has made its checkpoint", lambda: (site.data(dying) / "recovering").exists(), pause_s_max=0.001)
         started[dying].kill()
         wait_for("node 1 says for whom it waits", lambda: f"waiting for node {dying}" in pathlib.Path("recover-1.log").read_text())
-    before, after = ",".join(map(str, commands)), ",".join(map(str, remaining))
-    results = recover(site, {node: [after if word == before else word for word in commands[node]] for node in remaining})
+    results = recover(site, naming(remaining, commands))
     assert dying in results[1]["lost_nodes"]
     resume(site, remaining)
     assert site.read("beto") == ["before", "after"]
     program, *arguments = commands[dying]
     assert "already recovered" in site.run(program, *arguments, code=1).stderr
+
+
+@scenario
+def survivors_of_which_one_dies_afterwards(site):
+    """No server has started on the first result, so the backup has no history for it."""
+    start_six(site)
+    site.send("ana", "team", "before")
+    site.wait_for_archive()
+    places = site.admin(1, "cluster")["places"]
+    *lost, dying = holders_to_lose(site, 3)
+    destroy(site, lost)
+    commands = stop_for_recovery(site)
+    recover(site, commands)
+    remaining = [node for node in commands if node != dying]
+    result = recover(site, naming(remaining, commands))[1]
+    from_backup = [shard["shard"] for shard in result["shards_at_risk"] if shard["source"] == "the backup"]
+    assert from_backup == [shard for shard, holders in enumerate(places) if set(holders) == {*lost, dying}]
+    resume(site, remaining)
+    assert site.read("beto") == ["before", "after"]
+
+
+@scenario
+def survivors_make_mistakes(site):
+    start_six(site, has_backup=False)
+    site.cluster(1, "verify")
+    destroy(site, holders_to_lose(site, 2))
+    program, *preview = printed_command(site, 1)
+    assert "cannot meet in /proc" in site.run(program, *preview[:-1], "/proc", code=1).stderr
+    assert "which is not in this cluster" in site.run(program, *preview, "--survivors", 9, code=2).stderr
+    site.run(program, *(word.replace("--dry-run", "--lost-nodes-are-stopped") for word in preview), code=1)
+    commands = stop_for_recovery(site)
+    assert not any((site.root / "shared").iterdir())
+    _, second, *_ = commands
+    with launch(site, second, naming([1, second], commands)[second]), launch(site, 1, commands[1]):
+        wait_for("node 1 names the cause", lambda: f"other options on node {second}" in pathlib.Path("recover-1.log").read_text())
+    recover(site, commands)
+    resume(site, commands)
 
 
 @scenario
