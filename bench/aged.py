@@ -4,9 +4,11 @@
 import argparse
 import collections
 import contextlib
+import http.client
 import os
 import pathlib
 import shutil
+import signal
 import sys
 import tempfile
 import time
@@ -14,7 +16,7 @@ from collections.abc import Callable, Iterator
 
 from aged_store import SECONDS_MAX, Age, aged_site, fill_once, write_messages
 from pyharness import REPOSITORY, processes
-from pyharness.live_chat import LiveChat
+from pyharness.live_chat import LiveChat, post_message
 from pyharness.metered_site import Counters, MeteredSite, copy_store, file_io
 from pyharness.proxy import Proxy
 from pyharness.waiting import wait_for
@@ -102,8 +104,36 @@ class Run:
             self.site.grow(4)
             wait_for("shards move", lambda: any(4 in place for place in self.site.admin(1, "cluster")["places"]))
 
+    def recovery(self) -> None:
+        """Two of four nodes are lost. The time runs from the stop of the others to the first accepted message."""
+        site, survivors = self.site, (1, 2)
+        if 4 not in site.servers:
+            self.added_node()
+        site.stop(3, 4, how=signal.SIGKILL)
+        paths = [("--config", site.write_config(node), "--data-dir", site.data(node)) for node in survivors]
+        if "--survivors" in site.run("chasquid", "recover", "--help").stdout:
+            os.mkdir("shared")
+            commands = [(*own, "--survivors", "1,2", "--parallel", "shared") for own in paths]
+        else:
+            commands = [(*paths[0], *paths[1])]
+        result, began = collections.Counter[str](), time.monotonic()
+        site.stop(*survivors)
+        recover = [site.programs / "chasqui", "cluster", "recover", "--lost-nodes-are-stopped"]
+        for process in [processes.spawn([*recover, *words], site.root / "recover.log") for words in commands]:
+            os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
+            result.update(file_io(process.pid))
+            assert process.wait() == 0, "the recovery has failed"
+        site.start(*survivors)
+        site.wait_until_ready(*survivors)
+        with contextlib.closing(http.client.HTTPConnection(site.address(1), timeout=60)) as connection:
+            wait_for("chat resumes", lambda: post_message(connection, self.users[0], self.users[1], "again") == 201)
+        result.update(ms=round(1000 * (time.monotonic() - began)))
+        self.results["recovery"] = result
+        print_row("recovery", result)
+        site.cluster(1, "verify")
+
     def operations(self) -> list[Callable[[], None]]:
-        return [self.idle, self.restart, self.short_outage, self.purge, self.backup, self.replaced_disk, self.added_node]
+        return [self.idle, self.restart, self.short_outage, self.purge, self.backup, self.replaced_disk, self.added_node, self.recovery]
 
 
 COLUMNS = {"s": ("ms", 1000), "read MB": ("read_bytes", MB), "written MB": ("written_bytes", MB),
