@@ -152,6 +152,9 @@ std::string blob(ShardId shard, std::string_view hash, const ConversationId& con
   key.append(conversation.bytes());
   return key;
 }
+std::string conversations_begin(ShardId shard) {
+  return tagged(shard, 'C');
+}
 std::string blob_begin(ShardId shard) {
   return tagged(shard, 'B');
 }

@@ -15,6 +15,7 @@ namespace chasqui::keys {
 [[nodiscard]] std::string shard_begin(ShardId shard);  // at or below every key of the shard
 [[nodiscard]] std::string shard_end(ShardId shard);    // above every key of the shard
 
+[[nodiscard]] std::string conversations_begin(ShardId shard);  // the prefix of all keys that begin with C
 [[nodiscard]] std::string header(ShardId shard, const ConversationId& conversation);          // C conv h
 [[nodiscard]] std::string event(ShardId shard, const ConversationId& conversation, Seq seq);  // C conv e seq
 [[nodiscard]] std::string floor(ShardId shard, const ConversationId& conversation);           // C conv b

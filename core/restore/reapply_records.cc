@@ -34,12 +34,12 @@ void queue_scim_group(Editor& editor, const std::string& changed_key) {
 }  // namespace
 
 void reapply_records(Editor& editor, const Plan& plan) {
-  editor.state().for_each(false, [&](const keys::Parsed& key, const Row& row) {
+  editor.state().for_each_outside_conversations([&](const keys::Parsed& key, const Row& row) {
     if (!follows_latest(key, plan) || plan.latest->store.get(row.key)) return;
     queue_scim_group(editor, row.key);
     editor.remove(row.key);
   });
-  plan.latest->for_each(false, [&](const keys::Parsed& key, const Row& row) {
+  plan.latest->for_each_outside_conversations([&](const keys::Parsed& key, const Row& row) {
     if (!follows_latest(key, plan) || editor.state().store.get(row.key) == row.value) return;
     queue_scim_group(editor, row.key);
     editor.put(row.key, row.value);

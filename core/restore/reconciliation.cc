@@ -61,7 +61,7 @@ void Reconciliation::reapply_and_ask() {
     reapply_records(editor_, plan_);
   }
   record_restore(editor_, plan_);
-  state().for_each(false, [&](const keys::Parsed& key, const Row& row) {
+  state().for_each_outside_conversations([&](const keys::Parsed& key, const Row& row) {
     if (key.kind == Record) rewind_record(*this, key, row);
     if (key.kind == Hidden) ask_kept_seq(*this, key.user, key.conversation);
     if (key.kind == Gate) send_stance(*this, key.user, ConversationId::direct(key.user, UserId(key.number)));
@@ -79,7 +79,7 @@ void Reconciliation::index_conversations() {
 
 // All unused reservations have been released, so the accounts can claim their usernames.
 void Reconciliation::complete_users() {
-  state().for_each(false, [&](const keys::Parsed& key, const Row& row) {
+  state().for_each_outside_conversations([&](const keys::Parsed& key, const Row& row) {
     // Devices find a chat's settings through its index entry, so the two are removed together.
     if (key.kind == Index || key.kind == Hidden) {
       const auto entry = key.kind == Index

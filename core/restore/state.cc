@@ -16,6 +16,13 @@ void State::for_each(bool with_events, const Visit& visit) const {
     for_each_in(keys::shard_begin(shard), keys::shard_end(shard), with_events, visit);
 }
 
+void State::for_each_outside_conversations(const Visit& visit) const {
+  for (const ShardId shard : own_shards()) {
+    for_each_in(keys::shard_begin(shard), keys::conversations_begin(shard), true, visit);
+    for_each_in(keys::prefix_end(keys::conversations_begin(shard)), keys::shard_end(shard), true, visit);
+  }
+}
+
 void State::for_each_in(std::string begin, std::string end, bool with_events, const Visit& visit) const {
   RangeRead range{std::move(begin), std::move(end), with_events ? 4'096U : 32U};
   for (bool more = true; more;) {

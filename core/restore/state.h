@@ -42,6 +42,7 @@ struct State {
   // past the events, so the cost does not depend on the number of messages.
   using Visit = std::function<void(const keys::Parsed& key, const Row& row)>;
   void for_each(bool with_events, const Visit& visit) const;
+  void for_each_outside_conversations(const Visit& visit) const;  // saves a disk read for each conversation
   void for_each_in(std::string begin, std::string end, bool with_events, const Visit& visit) const;  // of one shard
 };
 
