@@ -110,12 +110,12 @@ class Run:
         if 4 not in site.servers:
             self.added_node()
         site.stop(3, 4, how=signal.SIGKILL)
-        paths = [("--config", site.write_config(node), "--data-dir", site.data(node)) for node in survivors]
+        paths = [["--config", str(site.write_config(node)), "--data-dir", str(site.data(node))] for node in survivors]
         if "--survivors" in site.run("chasquid", "recover", "--help").stdout:
             os.mkdir("shared")
-            commands = [(*own, "--survivors", "1,2", "--parallel", "shared") for own in paths]
+            commands = [[*own, "--survivors", "1,2", "--parallel", "shared"] for own in paths]
         else:
-            commands = [(*paths[0], *paths[1])]
+            commands = [paths[0] + paths[1]]
         result, began = collections.Counter[str](), time.monotonic()
         site.stop(*survivors)
         recover = [site.programs / "chasqui", "cluster", "recover", "--lost-nodes-are-stopped"]

@@ -146,7 +146,7 @@ absl::StatusOr<Summary> prepare_stores(Job& job) {
     if (!status.ok()) is_cancelled = true;
     return status;
   };
-  const absl::Status status = for_each_in_parallel(directories.size(), directories.size(), play);
+  absl::Status status = for_each_in_parallel(directories.size(), directories.size(), play);
   if (status.ok()) return results.front();
   const bool is_refused = absl::IsFailedPrecondition(status) || absl::IsAlreadyExists(status);
   for (const SurvivorDirectory& one : directories) {

@@ -92,7 +92,7 @@ bool is_prepared(const std::string& data_dir, std::uint64_t run) {
 absl::StatusOr<std::optional<exchange::Summary>> find_swap(const Job& job) {
   for (const std::string& data_dir : job.args.data_dirs) {
     if (!is_swapping(data_dir)) continue;
-    if (const absl::Status lock = check_not_incomplete(data_dir); lock.message() != lock_advice(job)) return lock;
+    if (absl::Status lock = check_not_incomplete(data_dir); lock.message() != lock_advice(job)) return lock;
     const std::string path = recovery_work_dir(data_dir) + "/" + swap_file;
     CHASQUI_ASSIGN(bytes, storage::read_file(path, swap_bytes_max));
     exchange::Summary result;

@@ -84,7 +84,8 @@ def naming(survivors, commands):
 
 
 def launch(site, node, command, **options):
-    return processes.running([*on_own_machine(site, node, command), "--json"], site.root / f"recover-{node}.log", stdout=subprocess.PIPE, **options)
+    log = site.root / f"recover-{node}.log"
+    return processes.running([*on_own_machine(site, node, command), "--json"], log, stdout=subprocess.PIPE, **options)
 
 
 def recover(site, commands):

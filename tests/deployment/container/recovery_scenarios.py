@@ -242,7 +242,8 @@ def compose_recovery_of_two(bin_dir: str) -> None:
     site = ComposeInstallation(bin_dir)
     chat = chat_and_back_up(site)
     third = site.project.services["node3"]
-    site.project.services["node4"] = third | {"volumes": [one | {"source": one["source"].replace("data3", "data4")} for one in third["volumes"]]}
+    volumes = [one | {"source": one["source"].replace("data3", "data4")} for one in third["volumes"]]
+    site.project.services["node4"] = third | {"volumes": volumes}
     site.follow(["docker compose exec node1 chasqui cluster invite",
                  "docker compose run --rm --entrypoint chasqui node4 cluster join node1:7400 TOKEN --address node4:7400",
                  "docker compose up -d node4"])
