@@ -41,7 +41,11 @@ void Restores::check_event(const Key& key) {
   const auto captured = row_in<client::Event>(fact_.captured, key.bytes);
   const auto latest = row_in<client::Event>(fact_.latest, key.bytes);
   expect(lasting_fields(restored) == lasting_fields(captured), key.bytes, "an event is missing or has changed");
-  if (latest.erased_by() != 0 && !fact_.skips_deletions) {
+  // Retention deletes the row of an erased edit, and keeps only that of its deleted message.
+  const bool is_dropped_edit = latest.seq() == 0 && captured.about().kind() == client::About::EDIT;
+  const std::string message =
+      is_dropped_edit ? keys::event(key.shard, key.conversation, Seq(captured.about().seq())) : key.bytes;
+  if (row_in<client::Event>(fact_.latest, message).erased_by() != 0 && !fact_.skips_deletions) {
     expect(restored.payload().empty(), key.bytes, "a deleted message is back");
   } else if (!latest.expired()) {
     expect_as_in(fact_.captured, key, "a message has lost its content");
