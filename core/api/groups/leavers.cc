@@ -5,7 +5,6 @@
 #include "core/api/groups/leavers.h"
 
 #include <algorithm>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -80,20 +79,22 @@ Task<bool> flag_recent_leavers(Call& call, ShardId shard) {
   co_return is_complete;
 }
 
-// Until a member's shard has reached the level, it can suspend the member without creating work. `risen` has the shards
-// that are known to have reached it. Returns false if a shard has not, or is down.
-Task<bool> flag_members(Call& call, const std::vector<ConversationId>& conversations, std::set<ShardId>& risen) {
+// Until a member's shard has reached the level, it creates no work for a suspension, nor for a conversation that begins
+// after the survey. `risen` counts the shards that are known to have reached it. Later cells begin above the level.
+Task<bool> have_all_shards_risen(Call& call, std::uint32_t& risen) {
+  for (; risen < call.shards().value; ++risen) {
+    const std::string key = keys::numbers(ShardId(risen));
+    const std::string numbers = co_await get_row(call, key);
+    if (decode<state::Shard>(numbers).feature_level() < levels::organizations) co_return false;
+  }
+  co_return true;
+}
+
+// Returns false if a shard is down.
+Task<bool> flag_members(Call& call, const std::vector<ConversationId>& conversations) {
   std::vector<std::string> accounts;
   for (const ConversationId& conversation : conversations) {
     for (const UserId user : {conversation.lower(), conversation.higher()}) accounts.push_back(account_key(call, user));
-  }
-  for (const std::string& account : accounts) {
-    const ShardId home = shard_of_key(account);
-    if (risen.contains(home)) continue;
-    const std::string key = keys::numbers(home);
-    const std::string numbers = co_await get_row(call, key);
-    if (decode<state::Shard>(numbers).feature_level() < levels::organizations) co_return false;
-    risen.insert(home);
   }
   RowMap rows = co_await get_rows(call, accounts);
   std::vector<Query> flags;
@@ -112,12 +113,14 @@ enum class SurveyStep : std::uint8_t { Done, Advanced, Blocked };
 
 // Checks the shard's next conversations. The index of a leaver from before the upgrade cannot be used, because it omits
 // the conversations that began after a deletion.
-Task<SurveyStep> survey_conversations(Call& call, ShardId shard, std::set<ShardId>& risen) {
+Task<SurveyStep> survey_conversations(Call& call, ShardId shard, std::uint32_t& risen) {
   const std::string key = shard::leaver_survey_key(shard);
   const std::string stored = co_await get_row(call, key);
   if (stored.empty()) co_return SurveyStep::Done;
+  const bool can_begin = co_await have_all_shards_risen(call, risen);
+  if (!can_begin) co_return SurveyStep::Blocked;
   auto record = decode<records::Record>(stored);
-  const std::string prefix = keys::shard_begin(shard) + 'C';
+  const std::string prefix = keys::conversations_begin(shard);
   Scan scan(prefix, 1);
   scan.skip_to(record.surveyed_to());
   const auto is_at_end = [&] { return scan.is_done() || scan.position() >= prefix + first_group_byte; };
@@ -129,7 +132,7 @@ Task<SurveyStep> survey_conversations(Call& call, ShardId shard, std::set<ShardI
     scan.skip_to(keys::prefix_end(prefix + found->conversation.str()));
     if (!found->conversation.is_group()) conversations.push_back(found->conversation);
   }
-  const bool is_flagged = co_await flag_members(call, conversations, risen);
+  const bool is_flagged = co_await flag_members(call, conversations);
   if (!is_flagged) co_return SurveyStep::Blocked;
   CHASQUI_ASSERT(is_at_end() || scan.position() > record.surveyed_to(), "a survey that continues has advanced");
   record.set_surveyed_to(scan.position());
@@ -141,7 +144,7 @@ Task<SurveyStep> survey_conversations(Call& call, ShardId shard, std::set<ShardI
 }  // namespace
 
 Task<> flag_leavers(Call& call, ShardId shard) {
-  std::set<ShardId> risen;
+  std::uint32_t risen = 0;
   for (;;) {
     const bool is_complete = co_await flag_recent_leavers(call, shard);
     const SurveyStep step = co_await survey_conversations(call, shard, risen);
