@@ -303,7 +303,13 @@ void BundleSurvey::find_obsolete(const Walk& walk, std::uint64_t lowest_page) {
     }
     for (const std::uint64_t bundle : summary.unreadable) needed.insert(walk.name.bundle_path(bundle));
   }
-  const bool is_over = needed.empty() && next_run(walk.name.node) > walk.name.run + 1;
+  // Even without a bundle, a head proves how long its shards were idle. The next stream may begin behind a gap.
+  const auto is_above_floor = [&](const format::Heads::Head& one) {
+    return walk.scope.needs(one.shard(), one.index());
+  };
+  const bool has_needed_watermark =
+      walk.stream.head && std::ranges::any_of(walk.stream.head->watermarks().heads(), is_above_floor);
+  const bool is_over = needed.empty() && !has_needed_watermark && next_run(walk.name.node) > walk.name.run + 1;
   std::set<std::uint64_t> folders;
   for (const std::uint64_t page : walk.stream.listed_pages) folders.insert(page / pages_per_folder);
   for (const std::uint64_t folder : folders) {

@@ -229,6 +229,14 @@ void check_pruned(const Cluster& cluster, const Contents& before, std::uint64_t 
   }
   std::map<std::uint64_t, int> idle_streams;  // by node
   for (const std::string& stream : cluster.destination.list("catalog/head-")) {
+    backup::format::StreamHead head;
+    const auto is_after_snapshot = [&after](const backup::format::Heads::Head& one) {
+      const auto shard = after.shards.find(ShardId(one.shard()));
+      return shard != after.shards.end() && one.index() > shard->second.snapshots.front().index;
+    };
+    if (head.ParseFromString(cluster.destination.objects.at("catalog/head-" + stream).content) &&
+        std::ranges::any_of(head.watermarks().heads(), is_after_snapshot))
+      continue;
     const auto next = needed.lower_bound("archive/" + stream + "/");
     if (next == needed.end() || !next->starts_with("archive/" + stream + "/"))
       require(++idle_streams[numbers_in(stream).at(0)] == 1, "pruning has kept the head of a finished stream");
