@@ -15,6 +15,11 @@ void LegalGaps::see(Time at, const Fact& fact) {
     devices_.erase(gone->device);
   } else if (const auto* refused = fact.get_if<NodeRefused>()) {
     for (const std::uint32_t device : refused->devices) devices_.erase(device);
+  } else if (const auto* crashed = fact.get_if<PhoneCrashed>()) {
+    // A skip beyond the synced position may be lost with the crash, and those events then arrive in order.
+    const std::map<ConversationId, Seq> shown(crashed->shown.begin(), crashed->shown.end());
+    for (auto& [id, ranges] : devices_[crashed->device].lacks)
+      ranges.truncate(shown.contains(id) ? shown.at(id) : Seq());
   } else if (const auto* skipped = fact.get_if<EventsSkipped>()) {
     devices_[skipped->device].lacks[skipped->conversation].add(skipped->first.value(), skipped->last.value());
   } else if (const auto* seen = fact.get_if<EventSeen>(); seen != nullptr && model_.fed()) {
