@@ -89,7 +89,8 @@ void draw_limits(Plan& plan) {
   }
   // Where a sync takes up to 100 ms, or many write at once, entries of one command are more than a shard can do: such a
   // run would judge nothing but the overload.
-  if (plan.knobs.round_ns > 10'000'000 || plan.owners.size() > 16) {
+  // So do distant replicas.
+  if (plan.knobs.round_ns > 10'000'000 || plan.knobs.peer_us > 20'000 || plan.owners.size() > 16) {
     plan.limits.raft_entry_commands_max = std::max<std::uint64_t>(plan.limits.raft_entry_commands_max, 64);
   }
   // Likewise where each batch of marks waits a second at the indexes for others: one mark a second is too few for many.
