@@ -275,8 +275,8 @@ class RecoveringNodes : FaultyExchange {
     for (const restore::exchange::Losses::Shard& dropped : result_->losses().differing()) {
       if (ShardId(dropped.shard()) != shard) continue;
       expect(cluster_.rotten_shards.contains(shard), name + " has replicas that differ after the same entries");
-      reached.erase(ProcessId(dropped.process()));
     }
+    if (cluster_.rotten_shards.contains(shard)) return;  // A hash in the log can also stop the rotten replica early.
     std::string logs;
     for (const Old& old : olds) {
       absl::StrAppend(&logs, "; node ", old.node.value(), " had entries ", old.first.value(), " to ",
