@@ -1,7 +1,7 @@
 // Runs the real protocol of a recovery in memory, under seeded faults, and checks its outcome.
 //
 // The survivors start at different times, and are killed during any operation. Their disks and the exchange fail
-// (faulty_exchange.h). One may die for good, and the operator then repeats the command without it, one node at a time.
+// (faulty_exchange.h). If one is permanently lost, the operator repeats the command without it, one node at a time.
 //
 // - All remaining survivors switch to the same result, and none does so before all have prepared it.
 // - The replicas of a shard are identical, and their checksums are right.

@@ -22,7 +22,7 @@ inline constexpr char local_exchange_name[] = "exchange";
 [[nodiscard]] std::string recovery_work_dir(const std::string& data_dir);
 [[nodiscard]] std::string run_directory(const std::string& data_dir, std::uint64_t run);
 
-// Fails if another command is rebuilding the directory, or if a swap is under way.
+// Fails if another command is rebuilding the directory, or if a swap is in progress.
 [[nodiscard]] absl::Status check_can_recover(const std::string& data_dir);
 [[nodiscard]] bool is_locked_for_recovery(const std::string& data_dir);
 
@@ -30,7 +30,7 @@ void remove_unprepared_runs(const std::string& data_dir);
 [[nodiscard]] absl::Status mark_prepared(const Job& job, const std::string& data_dir, std::uint64_t run);
 [[nodiscard]] bool is_prepared(const std::string& data_dir, std::uint64_t run);
 
-// The result of the swap that is under way in the job's data directories, if there is one.
+// The result of the swap that is in progress in the job's data directories, if there is one.
 [[nodiscard]] absl::StatusOr<std::optional<exchange::Summary>> find_swap(const Job& job);
 // Call these two in this order, once `result` is published and the old stores are closed.
 [[nodiscard]] absl::Status swap_stores(Job& job, const exchange::Summary& result);

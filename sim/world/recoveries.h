@@ -1,4 +1,4 @@
-// At one random moment of a cluster's run, whatever faults are active, pretends that some processes are lost for good.
+// At one random moment of a cluster's run, whatever faults are active, treats some processes as permanently lost.
 // It recovers the cluster from copies of the others' disks, for I79. The run itself continues unchanged.
 #pragma once
 
