@@ -57,7 +57,8 @@ void apply_sent_entries(const State& state, const ReplicaImage& own_log, const e
     if (index == machine.applied_index() && entry.term() != applied_term) return;
     if (index > machine.applied_index()) {
       if (entry.term() < applied_term) return;
-      if (machine.apply(index, RaftTerm(entry.term()), entry.has_command(), entry.command()).differs) return;
+      // A failed hash check does not stop the follower. It ends with another rolling hash, so its source is verified.
+      (void)machine.apply(index, RaftTerm(entry.term()), entry.has_command(), entry.command());
     }
     index = index.next();
   }

@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/levels.h"
-#include "core/base/points.h"
 #include "core/identity/identity.h"
 #include "core/meta/wishes.h"
 #include "core/replica/image.h"
@@ -141,8 +140,6 @@ absl::StatusOr<Situation> combine_surveys(const std::map<ProcessId, exchange::Su
   for (auto& [shard, replicas] : situation.replicas) {
     const std::vector<NodeId> holders = holders_in(placement, shard);
     std::ranges::stable_sort(replicas, [&holders](const SurvivingReplica& one, const SurvivingReplica& other) {
-      if (one.last.index != other.last.index && CHASQUI_CANARY("recovery_takes_shorter_log"))
-        return one.last.index < other.last.index;
       return one.last != other.last ? one.last > other.last : rank_in(holders, one.node) < rank_in(holders, other.node);
     });
   }

@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/number_list.h"
-#include "core/base/points.h"
 #include "core/restore/alignment.h"
 #include "core/restore/participant.h"
 #include "core/restore/reconciliation.h"
@@ -204,7 +203,7 @@ Step Survivor::keep_replicas() {
     if (!node) continue;
     const bool is_aligned = finish_alignment(host_.checkpoint(node), host_.log(node, id), end);
     const Report::Shard reached = end_of(host_.checkpoint(node), id, node);
-    if (is_aligned || CHASQUI_CANARY("recovery_keeps_laggard")) {
+    if (is_aligned) {
       *own.add_shards() = reached;
     } else if (reached.index() == end.index() && reached.term() == end.term()) {
       *own.add_differing() = reached;
@@ -217,22 +216,23 @@ Step Survivor::keep_replicas() {
     for (const Report::Shard& follower : report.shards())
       run_.kept.at(ShardId(follower.shard())).emplace_back(follower.node());
     for (const Report::Shard& follower : report.differing()) {
-      exchange::Losses::Shard& dropped = *run_.differences.add_differing();
+      exchange::Losses::Shard& dropped = run_.differing.emplace_back();
       dropped.set_shard(follower.shard());
       dropped.set_process(process.value());
     }
   }
-  if (!run_.differences.differing().empty()) CHASQUI_AWAIT_STEP(verify_disputed_sources());
+  if (!run_.differing.empty()) CHASQUI_AWAIT_STEP(verify_disputed_sources());
   co_return absl::OkStatus();
 }
 
 // One of two replicas that differ is damaged. Before the other is dropped, the source must match its checksums.
 Step Survivor::verify_disputed_sources() {
   absl::Status status;
-  for (const exchange::Losses::Shard& dropped : run_.differences.differing()) {
+  std::set<ShardId> verified;
+  for (const exchange::Losses::Shard& dropped : run_.differing) {
     const ShardId id(dropped.shard());
     const NodeId source = run_.kept.at(id).front();
-    if (!is_own(source) || is_intact(host_.checkpoint(source), id)) continue;
+    if (!is_own(source) || !verified.insert(id).second || is_intact(host_.checkpoint(source), id)) continue;
     status = absl::FailedPreconditionError(
         absl::StrCat("the replica of shard ", id.value(), " is damaged, and differs from that of node ",
                      dropped.process(), ": leave node ", settings_.self.value(), " out of the recovery"));
@@ -262,7 +262,7 @@ Step Survivor::agree() {
     run_.agreed.MergeFrom(*claimed);
     CHASQUI_ASSERT(claimed->epoch() > run_.situation.epoch.value(), "a recovery raises the history epoch (R14)");
     exchange::Losses& losses = *run_.agreed.mutable_losses() = losses_of(run_.situation, run_.assignment, run_.ends);
-    losses.MergeFrom(run_.differences);
+    losses.mutable_differing()->Add(run_.differing.begin(), run_.differing.end());
     const auto is_single = [](const auto& shard) { return shard.second.size() == 1; };
     losses.set_single_copies(static_cast<std::uint32_t>(std::ranges::count_if(run_.kept, is_single)));
   }

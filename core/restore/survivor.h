@@ -44,7 +44,7 @@ class Survivor {
     Assignment assignment;
     std::map<ShardId, exchange::Report::Shard> ends;  // of the sources
     std::map<ShardId, std::vector<NodeId>> kept;
-    exchange::Losses differences;                      // only its `differing`
+    std::vector<exchange::Losses::Shard> differing;    // the followers that ended with another rolling hash
     std::map<std::string, std::string> missing_files;  // hashes, by the keys of the rows of this process's sources
     Summary agreed;
     state::ClusterMap map;
