@@ -2,9 +2,11 @@
 // lists new objects out of order, and can be unmounted on single nodes.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "core/base/digest.h"
 #include "core/base/random.h"
 #include "core/restore/operations.h"
@@ -21,6 +23,7 @@ class FaultyExchange {
   };
   using Objects = std::map<std::string, Stored>;
   struct Client {
+    ProcessId id;
     MonoTime due;  // of its next step
     MonoTime unmounted_until;
     Objects mount_point;
@@ -28,10 +31,24 @@ class FaultyExchange {
 
   explicit FaultyExchange(const std::string& seed) : random_(blake2b_256(seed)) {}
 
-  void advance_to(MonoTime now) {
-    now_ = now;
-    for (; !late_writes_.empty() && late_writes_.begin()->first <= now_; late_writes_.erase(late_writes_.begin()))
-      store(objects_, late_writes_.begin()->second);
+  // Calls `step` with the machine that is due first, until none is due or a violation is found.
+  template <typename Machines, typename Step>
+  void run_until_idle(Machines& machines, const Step& step) {
+    while (violation_.empty()) {
+      auto& next = *std::ranges::min_element(machines, {}, &Client::due);
+      if (next.due == MonoTime::never()) break;
+      now_ = next.due;
+      for (; !late_writes_.empty() && late_writes_.begin()->first <= now_; late_writes_.erase(late_writes_.begin()))
+        store(objects_, late_writes_.begin()->second);
+      expect(now_ < MonoTime() + seconds(3'600), next, "never finishes");
+      step(next);
+    }
+  }
+  void expect(bool holds, const std::string& mistake) {
+    if (!holds && violation_.empty()) violation_ = mistake;
+  }
+  void expect(bool holds, const Client& machine, const std::string& mistake) {
+    if (!holds) expect(holds, absl::StrCat("node ", machine.id.value(), " ", mistake));
   }
   MonoTime after(std::uint64_t ms_max) {
     return now_ + milliseconds(1 + static_cast<std::int64_t>(random_.below(ms_max)));
@@ -84,6 +101,7 @@ class FaultyExchange {
   bool is_failing_ = false;  // the writes of this step fail
   Objects objects_;
   std::multimap<MonoTime, Object> late_writes_;
+  std::string violation_;  // the first one
 };
 
 }  // namespace chasqui::testing::restoring

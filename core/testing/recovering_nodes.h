@@ -49,14 +49,10 @@ class RecoveringNodes : FaultyExchange {
 
   // Returns the first violation, or "".
   [[nodiscard]] std::string run() {
-    while (violation_.empty()) {
-      Machine& next = *std::ranges::min_element(machines_, {}, &Machine::due);
-      if (next.due == MonoTime::never()) break;
-      advance_to(next.due);
-      expect(now_ < MonoTime() + seconds(3'600), next, "never finishes");
+    run_until_idle(machines_, [this](Machine& next) {
       if (next.process && next.named != living_ && now_ >= next.corrected_at) next.process.reset();
       next.process ? step(next) : start(next);
-    }
+    });
     if (violation_.empty()) result_ ? check_result() : check_refusal();
     return violation_;
   }
@@ -80,7 +76,6 @@ class RecoveringNodes : FaultyExchange {
 
  private:
   struct Machine : Client {
-    ProcessId id;
     std::unique_ptr<SurvivorMachine> host;
     std::optional<Survivor> process;
     std::set<ProcessId> named;  // by its command
@@ -88,13 +83,6 @@ class RecoveringNodes : FaultyExchange {
     bool has_switched = false;
   };
   enum class Fault : std::uint8_t { Kill, Error, DiskError, Unmount, Death, None };
-
-  void expect(bool holds, const Machine& machine, const std::string& mistake) {
-    expect(holds, absl::StrCat("node ", machine.id.value(), " ", mistake));
-  }
-  void expect(bool holds, const std::string& mistake) {
-    if (!holds && violation_.empty()) violation_ = mistake;
-  }
 
   [[nodiscard]] ProcessId process_of(NodeId node) const { return processes_.at(node); }
 
@@ -318,7 +306,6 @@ class RecoveringNodes : FaultyExchange {
   absl::Status refusal_;
   std::optional<Summary> result_;
   MemStore::Rows recovered_;
-  std::string violation_;
 };
 
 }  // namespace chasqui::testing::restoring

@@ -50,13 +50,7 @@ class RestoringNodes : FaultyExchange {
 
   // Returns the first violation, or "".
   [[nodiscard]] std::string run() {
-    while (violation_.empty()) {
-      Machine& next = *std::ranges::min_element(machines_, {}, &Machine::due);
-      if (next.due == MonoTime::never()) break;
-      advance_to(next.due);
-      expect(now_ < MonoTime() + seconds(3'600), next, "never finishes");
-      next.process ? step(next) : start(next);
-    }
+    run_until_idle(machines_, [this](Machine& next) { next.process ? step(next) : start(next); });
     return violation_;
   }
 
@@ -82,7 +76,6 @@ class RestoringNodes : FaultyExchange {
     std::int64_t start_version = 0;
   };
   struct Machine : Client {
-    ProcessId id;
     bool has_started = false;
     std::int64_t start_version = 0;
     std::int64_t surveyed_version = 0;
@@ -93,9 +86,6 @@ class RestoringNodes : FaultyExchange {
   };
   enum class Fault : std::uint8_t { Kill, Error, Unmount, Growth, None };
 
-  void expect(bool holds, const Machine& machine, const std::string& mistake) {
-    if (!holds && violation_.empty()) violation_ = absl::StrCat("node ", machine.id.value(), " ", mistake);
-  }
   void start(Machine& machine) {
     ++starts_;
     if (version_ < complete_version && starts_ == machines_.size() && random_.below(2) == 0) ++version_;
@@ -251,7 +241,6 @@ class RestoringNodes : FaultyExchange {
   std::map<std::string, Upload> uploads_;  // by the path of the object that stands for the rows
   HistoryEpoch last_epoch_{1};
   std::map<HistoryEpoch, std::string> identities_;
-  std::string violation_;
 };
 
 }  // namespace chasqui::testing::restoring
