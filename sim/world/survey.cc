@@ -65,6 +65,17 @@ void Survey::add_strangers(Conditions& conditions) const {
         conditions.strangers.insert(processes);
     }
   }
+  // A member that can authenticate none of the others cannot learn the current map, and counts as absent.
+  std::set<std::uint32_t> working;
+  for (std::uint32_t node = 0; node < plan_.nodes; ++node) {
+    if (conditions.works[node]) working.insert(plan_.process_of(node));
+  }
+  for (const std::uint32_t process : working) {
+    const auto is_stranger = [&](std::uint32_t other) {
+      return other == process || conditions.strangers.contains(std::minmax(process, other));
+    };
+    if (working.size() > 1 && std::ranges::all_of(working, is_stranger)) conditions.has_absent_member = true;
+  }
 }
 
 Time Survey::usual_hop() const {
