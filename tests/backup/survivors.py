@@ -302,8 +302,18 @@ def survivors_abandon_a_recovery(site):
 
 @scenario
 def survivors_do_not_rewrite_history(site):
+    check_written_bytes(site, has_backup=False)
+
+
+@scenario
+def survivors_do_not_load_history_from_the_backup(site):
+    check_written_bytes(site, has_backup=True)
+
+
+def check_written_bytes(site, has_backup):
     """The same conversations are recovered with N and with 10 N messages."""
-    start_six(site, has_backup=False)
+    start_six(site, has_backup)
+    folders = [site.data(node) for node in site.nodes] + ([site.root / "backups"] if has_backup else [])
     written = []
     for count in (100, 900):
         for name in GROUPS:
@@ -311,15 +321,15 @@ def survivors_do_not_rewrite_history(site):
         site.cluster(1, "verify")
         lost = holders_to_lose(site, 2)
         site.stop(*site.nodes)
-        for node in site.nodes:
-            shutil.copytree(site.data(node), f"intact-{node}")
+        for folder in folders:
+            shutil.copytree(folder, f"intact-{folder.name}")
         site.start(*(node for node in site.nodes if node not in lost))
         results = recover(site, stop_for_recovery(site))
         written.append(sum(result["written_bytes"] for result in results.values()))
         shutil.rmtree("shared")
-        for node in site.nodes:
-            shutil.rmtree(site.data(node))
-            os.rename(f"intact-{node}", site.data(node))
+        for folder in folders:
+            shutil.rmtree(folder)
+            os.rename(f"intact-{folder.name}", folder)
         site.start_all()
     print(f"The recoveries wrote {written[0]:,} and {written[1]:,} bytes.")
     assert written[1] <= 1.5 * written[0]
