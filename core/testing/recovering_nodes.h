@@ -7,6 +7,7 @@
 // - The replicas of a shard are identical, and their checksums are right.
 // - A shard stays on the nodes that had it. A follower is kept if the source's log reaches back to it, unless
 //   one of the two has rotted.
+// - Shard 0 has the new map, and each member's index lists each group.
 // - A file is lost only if no survivor has it, and the holders of its shard have each of the others.
 #pragma once
 
@@ -20,6 +21,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/restore/survivor.h"
+#include "core/shard/group.h"
 #include "core/shard/state_verifier.h"
 #include "core/testing/faulty_exchange.h"
 #include "core/testing/survivor_machine.h"
@@ -210,6 +212,23 @@ class RecoveringNodes : FaultyExchange {
       check_place(shard, placement.replicas_of(shard));
       check_files(shard, placement.replicas_of(shard));
     }
+    const auto stored_map = recovered_.find(keys::cluster_map(ShardId(0)));
+    expect(stored_map != recovered_.end() && stored_map->second == map.SerializeAsString(), "shard 0 has another map");
+    check_indexes();
+  }
+
+  // The entries come from other shards, so they show that the survivors have exchanged their updates.
+  void check_indexes() {
+    for (const auto& [key, value] : recovered_) {
+      const auto parsed = keys::parse(key);
+      if (!parsed || parsed->kind != keys::Kind::Group) continue;
+      for (const UserId user : shard::member_users(restore::State::decode<state::Group>(value))) {
+        const ShardId home = shard_of(user, cluster_.shards);
+        expect(!recovered_.contains(keys::account(home, user)) ||
+                   recovered_.contains(keys::index(home, user, parsed->conversation)),
+               absl::StrCat("the index of user ", user.value(), " lacks the group ", parsed->conversation.hex()));
+      }
+    }
   }
 
   void check_replicas(ShardId shard, const std::vector<NodeId>& nodes) {
@@ -263,8 +282,8 @@ class RecoveringNodes : FaultyExchange {
     for (const restore::exchange::Losses::Shard& dropped : result_->losses().differing()) {
       if (ShardId(dropped.shard()) != shard) continue;
       expect(cluster_.rotten_shards.contains(shard), name + " has replicas that differ after the same entries");
+      reached.erase(ProcessId(dropped.process()));
     }
-    if (cluster_.rotten_shards.contains(shard)) return;  // A hash in the log can also stop the rotten replica early.
     std::string logs;
     for (const Old& old : olds) {
       absl::StrAppend(&logs, "; node ", old.node.value(), " had entries ", old.first.value(), " to ",
