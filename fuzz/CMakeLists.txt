@@ -85,10 +85,11 @@ list(TRANSFORM camera_data PREPEND ${CMAKE_SOURCE_DIR}/)
 chasqui_fuzz(camera_data SOURCES camera_data_fuzz.cc ${camera_data} DEPS core_base absl::status absl::statusor)
 
 find_library(UTF8PROC_LIBRARY utf8proc REQUIRED)
-set(people_readers admin/people_file.cc args/typed_words.cc format/csv_reader.cc format/printable.cc format/text_lines.cc)
+set(people_readers admin/derived_username.cc admin/people_columns.cc admin/people_file.cc
+    args/typed_words.cc format/csv_reader.cc format/printable.cc format/text_lines.cc)
 list(TRANSFORM people_readers PREPEND ${CMAKE_SOURCE_DIR}/cli/)
 if(TARGET core_client)
-  chasqui_fuzz(people SOURCES people_fuzz.cc ${people_readers} DEPS core_client absl::time ${UTF8PROC_LIBRARY})
+  chasqui_fuzz(people SOURCES people_fuzz.cc ${people_readers} DEPS core_client absl::flat_hash_map absl::time ${UTF8PROC_LIBRARY})
 endif()
 
 chasqui_fuzzers()

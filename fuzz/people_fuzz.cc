@@ -24,9 +24,10 @@ std::string clean_row(const ListedPerson& person) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  const auto file = chasqui::cli::parse_people_file(std::string(data, data + size));
+  auto file = chasqui::cli::parse_people_file(std::string(data, data + size));
   if (!file.ok()) return 0;
   for (const std::string& error : file->errors) CHASQUI_ASSERT(error.starts_with("row "), "an error names its row");
+  std::erase_if(file->people, [](const ListedPerson& person) { return !person.collision.empty(); });
   std::string clean = file->has_external_ids ? "username,name,external_id,\n" : "username,name,,\n";
   for (const ListedPerson& person : file->people) clean += clean_row(person);
   CHASQUI_ASSERT(chasqui::cli::printable(clean) == clean, "accepted values are UTF-8 without control characters");

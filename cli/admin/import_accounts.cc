@@ -49,10 +49,13 @@ absl::Status ExistingAccounts::read_handles(const ApiClient& admin) {
   return visit_all_accounts(admin, {}, [this](const json::object& user) {
     const bool has_login = flag_at(user, "has_password") || flag_at(user, "has_sso");
     const std::string handle = string_at(user, "handle");
+    const std::string id = scalar_text(user.at("id"));
     by_username_[handle] = {handle, flag_at(user, "is_bot") ? "(a bot)" : string_at(user, "name"),
                             flag_at(user, "is_suspended") ? "suspended"
                             : has_login                   ? "exists"
-                                                          : "no_password"};
+                                                          : "no_password",
+                            id};
+    handles_[id] = handle;
   });
 }
 
@@ -93,7 +96,24 @@ absl::Status ExistingAccounts::read_deleted_scim_users(const ApiClient& admin, c
   return absl::OkStatus();
 }
 
-std::optional<ImportOutcome> ExistingAccounts::find(const ListedPerson& person) const {
+// A username that the file spells out may be a second account on purpose, so its name must match as well.
+std::optional<ImportOutcome> ExistingAccounts::find_by_address(const ListedPerson& person,
+                                                               const ImportedAddresses& addresses) const {
+  if (person.email.empty() || (!person.is_username_derived && by_username_.contains(person.username)))
+    return std::nullopt;
+  for (const std::string& id : addresses.accounts_of(person.email)) {
+    if (!handles_.contains(id)) continue;
+    const Account& account = by_username_.at(handles_.at(id));
+    if (person.is_username_derived || fold_title(account.label) == fold_title(person.name))
+      return ImportOutcome{.status = account.status, .handle = account.handle, .account_id = id};
+  }
+  return std::nullopt;
+}
+
+std::optional<ImportOutcome> ExistingAccounts::find(const ListedPerson& person,
+                                                    const ImportedAddresses& addresses) const {
+  if (std::optional<ImportOutcome> same = find_by_address(person, addresses)) return same;
+  if (!person.collision.empty()) return failed_import(person.collision);
   if (const auto known = by_external_id_.find(person.external_id); known != by_external_id_.end()) {
     const Account& account = known->second;
     if (account.label.empty() || fold_title(account.label) == fold_title(person.username))
@@ -108,10 +128,17 @@ std::optional<ImportOutcome> ExistingAccounts::find(const ListedPerson& person) 
     return failed_import(absl::StrCat("the username \"", person.username, "\" belongs to the account ", account.handle,
                                       ", which has another external ID: correct the ID, or choose another username"));
   }
-  if (fold_title(account.label) == fold_title(person.name)) return ImportOutcome{account.status, account.handle};
+  if (person.is_username_derived && addresses.has_other_address(account.id, person.email)) {
+    return failed_import(absl::StrCat("the account ", account.handle, " was imported for another address than ",
+                                      person.email, ": fill in the column \"username\", with ", account.handle,
+                                      " only if this is the same person"));
+  }
+  if (fold_title(account.label) == fold_title(person.name))
+    return ImportOutcome{.status = account.status, .handle = account.handle, .account_id = account.id};
   return failed_import(absl::StrCat("the account ", account.handle, " exists with the name \"", account.label,
                                     "\", not \"", person.name,
-                                    "\": choose another username, or remove the row if this is the same person"));
+                                    "\": give this row a different username in the column \"username\", or remove the "
+                                    "row if this is the same person"));
 }
 
 absl::StatusOr<ImportOutcome> create_imported_account(const ApiClient& api, const ListedPerson& person) {
@@ -127,7 +154,16 @@ absl::StatusOr<ImportOutcome> create_imported_account(const ApiClient& api, cons
   if (absl::IsInvalidArgument(created.status())) return failed_import(std::string(created.status().message()));
   if (!created.ok()) return created.status();
   return ImportOutcome{"created", string_at(nested_object(*created, uses_scim ? scim_extension : "account"), "handle"),
-                       string_at(nested_object(*created, "link"), "url")};
+                       string_at(nested_object(*created, "link"), "url"), "",
+                       uses_scim ? "" : scalar_text(nested_object(*created, "account")["id"])};
+}
+
+absl::StatusOr<ImportOutcome> replace_password_link(const ApiClient& api, ImportOutcome known) {
+  const absl::StatusOr<json::object> link =
+      api.call("POST", "/v1/admin/users/" + percent_encode(known.handle) + "/password-reset");
+  if (!link.ok()) return link.status();
+  known.link = string_at(*link, "url");
+  return known;
 }
 
 }  // namespace chasqui::cli

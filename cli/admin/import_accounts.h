@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "cli/admin/imported_addresses.h"
 #include "cli/admin/people_file.h"
 #include "cli/commands/api_client.h"
 
@@ -19,6 +20,7 @@ struct ImportOutcome {
   std::string handle = {};
   std::string link = {};
   std::string error = {};
+  std::string account_id = {};  // of an account with a password link
 };
 
 class ExistingAccounts {
@@ -28,14 +30,18 @@ class ExistingAccounts {
                                                              const std::string& scim_bot);
 
   // Returns nothing if the person is new.
-  [[nodiscard]] std::optional<ImportOutcome> find(const ListedPerson& person) const;
+  [[nodiscard]] std::optional<ImportOutcome> find(const ListedPerson& person, const ImportedAddresses& addresses) const;
 
  private:
   struct Account {
     std::string handle;
     std::string label;  // confirms that a row means this person: the display name, or the SCIM userName if there is one
     const char* status = "";
+    std::string id = {};
   };
+
+  [[nodiscard]] std::optional<ImportOutcome> find_by_address(const ListedPerson& person,
+                                                             const ImportedAddresses& addresses) const;
 
   absl::Status read_handles(const ApiClient& admin);
   absl::Status read_scim_users(const ApiClient& scim);
@@ -43,10 +49,13 @@ class ExistingAccounts {
 
   std::map<std::string, Account> by_username_;  // in lower case
   std::map<std::string, Account> by_external_id_;
+  std::map<std::string, std::string> handles_;  // by account ID
 };
 
 // `api` must have a SCIM token if the person has an external ID. A refusal of this person is an outcome; an error
 // concerns the whole import.
 [[nodiscard]] absl::StatusOr<ImportOutcome> create_imported_account(const ApiClient& api, const ListedPerson& person);
+// Gives an account without a password a link that replaces its earlier one.
+[[nodiscard]] absl::StatusOr<ImportOutcome> replace_password_link(const ApiClient& api, ImportOutcome known);
 
 }  // namespace chasqui::cli

@@ -14,6 +14,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/admin/import_accounts.h"
+#include "cli/admin/pending_links.h"
 #include "cli/admin/people_file.h"
 #include "cli/args/typed_words.h"
 #include "cli/format/csv.h"
@@ -36,7 +37,7 @@ std::atomic<bool> is_interrupted = false;
 // The first signal lets pending requests finish, because a response has the only copy of a password link.
 void note_interruption(int signal) {
   is_interrupted = true;
-  (void)std::signal(signal, SIG_DFL);
+  if (signal != SIGHUP) (void)std::signal(signal, SIG_DFL);  // One dropped connection can send SIGHUP twice.
 }
 
 std::string argument(const Options& options, const char* member) {
@@ -61,7 +62,8 @@ absl::StatusOr<PeopleFile> read_people(const Options& options) {
   const std::string path = argument(options, "file");
   const absl::StatusOr<std::string> bytes = read_input(path);
   if (!bytes.ok()) return bytes.status();
-  absl::StatusOr<PeopleFile> file = parse_people_file(*bytes, argument(options, "encoding"));
+  absl::StatusOr<PeopleFile> file =
+      parse_people_file(*bytes, argument(options, "encoding"), options.admin.values.contains("scim_token_file"));
   if (!file.ok()) return usage_error(absl::StrCat(path, ": ", file.status().message()));
   for (const std::string& notice : file->notices) print_notice("chasqui: warning: " + notice);
   if (file->has_external_ids != options.admin.values.contains("scim_token_file")) {
@@ -128,15 +130,21 @@ absl::StatusOr<Target> open_target(const ApiClient& admin, const Options& option
 // Hands out the rows to the threads that call work(), and prints their outcomes.
 class Import {
  public:
-  Import(const Options& options, const std::vector<ListedPerson>& people, const Target& target)
-      : options_(options), people_(people), target_(target) {}
+  Import(const Options& options, const PeopleFile& file, const Target& target)
+      : options_(options),
+        people_(file.people),
+        has_emails_(file.has_emails),
+        target_(target),
+        pending_(options.home),
+        addresses_(options.home) {}
 
   absl::Status run(int threads) {
-    if (!options_.json) std::fputs(csv_line({"row", "status", "username", "name", "link"}).c_str(), stdout);
+    if (!options_.json) print_csv({"row", "status", "username", "name", "link"}, "email");
     failure_ = flush_stdout();
     std::vector<std::thread> workers;
     for (int i = 0; i < (is_dry_run() ? 1 : threads); ++i) workers.emplace_back([this] { work(); });
     for (std::thread& worker : workers) worker.join();
+    pending_.tidy();
     print_progress();
     if (is_dry_run()) print_notice("This was a dry run, so nothing has changed.");
     if (done_ < people_.size()) failure_.Update(absl::CancelledError("interrupted"));
@@ -167,32 +175,55 @@ class Import {
     }
   }
 
-  absl::StatusOr<ImportOutcome> import_person(const ApiClient& api, const ListedPerson& person) const {
-    if (std::optional<ImportOutcome> known = target_.existing.find(person)) return *std::move(known);
+  [[nodiscard]] bool needs_new_link(const ImportOutcome& known) const {
+    return std::string_view(known.status) == "no_password" && !is_dry_run() &&
+           (options_.admin.values.contains("new_links") || pending_.contains(known.handle));
+  }
+
+  void warn_of_home(const absl::Status& status) {
+    if (status.ok() || has_warned_of_home_.exchange(true)) return;
+    print_notice(
+        absl::StrCat("chasqui: warning: ", status.message(), ": if this import crashes, repeat it with --new-links"));
+  }
+
+  absl::StatusOr<ImportOutcome> import_person(const ApiClient& api, const ListedPerson& person) {
+    const std::optional<ImportOutcome> known = target_.existing.find(person, addresses_);
+    if (known && !needs_new_link(*known)) return *known;
     if (is_dry_run()) return ImportOutcome{"new"};
+    if (person.external_id.empty()) warn_of_home(pending_.add(known ? known->handle : person.username));
     const MonoTime deadline = mono_now() + seconds(options_.timeout_s);
     for (;;) {
-      absl::StatusOr<ImportOutcome> outcome = create_imported_account(api, person);
+      absl::StatusOr<ImportOutcome> outcome =
+          known ? replace_password_link(api, *known) : create_imported_account(api, person);
       if (!absl::IsResourceExhausted(outcome.status()) || deadline < mono_now()) return outcome;
       if (is_interrupted) return absl::CancelledError("interrupted");
       std::this_thread::sleep_for(std::chrono::milliseconds(250));
     }
   }
 
+  // The address comes last, and only if the file has addresses, so that the other columns keep their places.
+  void print_csv(std::vector<std::string> cells, const std::string& email) const {
+    if (has_emails_) cells.push_back(email);
+    std::fputs(csv_line(cells).c_str(), stdout);
+  }
+
   void print_outcome(const ListedPerson& person, const ImportOutcome& outcome) {
     const std::string& username = outcome.handle.empty() ? person.username : outcome.handle;
+    if (!outcome.link.empty() && !person.email.empty()) warn_of_home(addresses_.add(outcome.account_id, person.email));
     if (options_.json) {
       boost::json::object line{
           {"row", person.row}, {"status", outcome.status}, {"username", username}, {"name", person.name}};
       if (!person.external_id.empty()) line["external_id"] = person.external_id;
+      if (!person.email.empty()) line["email"] = person.email;
       if (!outcome.link.empty()) line["link"] = outcome.link;
       if (!outcome.error.empty()) line["error"] = outcome.error;
       print_json_line(line);
     } else {
-      std::fputs(csv_line({absl::StrCat(person.row), outcome.status, username, person.name, outcome.link}).c_str(),
-                 stdout);
+      print_csv({absl::StrCat(person.row), outcome.status, username, person.name, outcome.link}, person.email);
     }
-    failure_.Update(flush_stdout());
+    const absl::Status printed = flush_stdout();
+    failure_.Update(printed);
+    if (printed.ok() && !outcome.link.empty()) pending_.remove(username);
     if (!outcome.error.empty()) print_notice(absl::StrCat("chasqui: row ", person.row, ": ", outcome.error));
     ++counts_[outcome.status];
     if (++done_ < people_.size() && progress_printed_ + seconds(2) < mono_now()) print_progress();
@@ -207,7 +238,11 @@ class Import {
 
   const Options& options_;
   const std::vector<ListedPerson>& people_;
+  const bool has_emails_;
   const Target& target_;
+  const PendingLinks pending_;
+  const ImportedAddresses addresses_;
+  std::atomic<bool> has_warned_of_home_ = false;
 
   std::mutex mutex_;  // guards the members below, and the output
   std::size_t next_ = 0;
@@ -229,7 +264,8 @@ absl::Status import_users(const ApiClient& admin, const Options& options) {
   const absl::StatusOr<Target> target = open_target(admin, options, *settings, file->has_external_ids);
   if (!target.ok()) return target.status();
   for (const int signal : {SIGINT, SIGTERM}) (void)std::signal(signal, note_interruption);
-  return Import(options, file->people, *target).run(file->has_external_ids ? scim_requests_max : admin_requests_max);
+  if (std::signal(SIGHUP, note_interruption) == SIG_IGN) (void)std::signal(SIGHUP, SIG_IGN);  // as under nohup
+  return Import(options, *file, *target).run(file->has_external_ids ? scim_requests_max : admin_requests_max);
 }
 
 }  // namespace chasqui::cli

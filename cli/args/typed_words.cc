@@ -201,6 +201,9 @@ std::string composed(const std::string& name) {
 }
 
 std::string tidy_name(std::string_view typed) {
+  if (typed.empty() || (absl::ascii_isgraph(static_cast<unsigned char>(typed.front())) &&
+                        absl::ascii_isgraph(static_cast<unsigned char>(typed.back()))))
+    return std::string(typed);
   const auto strip = [](auto has, auto remove) {
     const auto* mark = std::find_if(std::begin(around), std::end(around), has);
     if (mark == std::end(around)) return false;

@@ -58,6 +58,10 @@ absl::StatusOr<SheetText> decode_sheet(std::string_view bytes, const std::string
   absl::StatusOr<std::string> converted = std::string(bytes);
   if (!encoding.empty()) converted = convert_to_utf8(*converted, encoding);
   if (!converted.ok()) return converted.status();
+  const auto lines = std::max(std::ranges::count(*converted, '\n'), std::ranges::count(*converted, '\r'));
+  if (std::cmp_greater(lines, csv_lines_max))
+    return absl::InvalidArgumentError(
+        absl::StrCat("the file has ", lines, " lines, and the limit is ", csv_lines_max, ": split it"));
   SheetText sheet{join_text_lines(*converted)};
   if (sheet.text.find('\0') != std::string::npos)
     return absl::InvalidArgumentError("the file is a workbook or other binary data: save it as CSV UTF-8");
@@ -80,7 +84,12 @@ std::optional<CsvRow> CsvReader::next() {
   row.number = ++rows_;
   do {
     read_cell(row);
-  } while (consume(cell_ends_.front()));
+    row.is_oversized = row.cells.size() > csv_row_cells_max || row.cells.back().size() > csv_cell_bytes_max;
+  } while (!row.is_oversized && consume(separator_));
+  if (row.is_oversized) {
+    row.cells.back().clear();
+    read_until('\n', '\n');
+  }
   consume('\n');
   return row;
 }
@@ -91,8 +100,9 @@ bool CsvReader::consume(char character) {
   return is_next;
 }
 
-std::string_view CsvReader::read_until(std::string_view ends) {
-  const std::string_view part = rest_.substr(0, rest_.find_first_of(ends));
+std::string_view CsvReader::read_until(char end, char other_end) {
+  const std::string_view part(rest_.begin(),
+                              std::ranges::find_if(rest_, [=](char c) { return c == end || c == other_end; }));
   rest_.remove_prefix(part.size());
   return part;
 }
@@ -100,15 +110,15 @@ std::string_view CsvReader::read_until(std::string_view ends) {
 void CsvReader::read_cell(CsvRow& row) {
   rest_.remove_prefix(std::min(rest_.find_first_not_of(' '), rest_.size()));
   if (!consume('"')) {
-    row.cells.emplace_back(read_until(cell_ends_));
+    row.cells.emplace_back(read_until(separator_, '\n'));
     return;
   }
   for (std::string& cell = row.cells.emplace_back();; cell += '"') {
-    cell += read_until("\"");
+    cell += read_until('"', '"');
     if (!consume('"')) row.has_stray_quote = true;
     if (!consume('"')) break;
   }
-  if (read_until(cell_ends_).find_first_not_of(' ') != std::string_view::npos) row.has_stray_quote = true;
+  if (read_until(separator_, '\n').find_first_not_of(' ') != std::string_view::npos) row.has_stray_quote = true;
 }
 
 }  // namespace chasqui::cli

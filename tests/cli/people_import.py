@@ -4,6 +4,7 @@
 import csv
 import json
 import pathlib
+import resource
 import signal
 import subprocess
 import time
@@ -68,7 +69,7 @@ def an_invalid_file_imports_nobody(site: Organization) -> None:
         (b"carla,Paz, Carla", "this row has 3"),
         (b'carla,"Carla\ndora,Dora', "quote"),
         (b'carla,"Carla\nPaz"', "line break"),
-        (b"carla@example.org,Carla", '"carla@example.org" is not valid'),
+        (b"carla paz,Carla", '"carla paz" is not valid'),
         (b"BETO,Other", "also in row 2"),
         (b"carla,", "name is empty"),
         (b"Total,2", "no letters"),
@@ -147,6 +148,142 @@ def an_interruption_loses_no_link(site: Organization) -> None:
     assert first.returncode == 3
     lines += site.as_operator(*arguments).stdout.splitlines()
     assert sorted(row["row"] for row in map(json.loads, lines) if "link" in row) == list(range(2, 1_002))
+
+
+@scenario
+def a_crash_loses_no_link(site: Organization) -> None:
+    site.open()
+    FILE.write_text(staff(1_000))
+    arguments = ["user", "import", FILE, "--json"]
+    command = [site.programs / "chasqui", "--home", "importer", "admin", *arguments, "--data-dir", site.data(1)]
+    lines = []
+    for ending in (signal.SIGHUP, signal.SIGKILL, signal.SIGQUIT):
+        with subprocess.Popen(command, stdout=subprocess.PIPE) as run:
+            while b'"created"' not in (line := run.stdout.readline()):
+                lines.append(line)
+            run.send_signal(ending)
+            lines += [line, *run.stdout]
+    with open("/dev/full", "wb") as full:
+        assert subprocess.run(command, stdout=full, check=False).returncode != 0
+    lines += subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout.splitlines()
+    links = {row["username"]: row for row in map(json.loads, lines) if "link" in row}
+    replaced = [row for row in links.values() if row["status"] == "no_password"]
+    assert len(links) == 1_000 and 1 <= len(replaced) <= 12
+    for row in (replaced[0], links["staff0"]):
+        site.cli(row["username"], "reset-password", row["link"], *PASSWORD)
+    assert b"link" not in subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout
+
+
+@scenario
+def a_lost_file_of_links_is_replaced(site: Organization) -> None:
+    site.open()
+    first, _ = run_import(site, staff(2))
+    site.cli("staff0", "reset-password", first[0]["link"], *PASSWORD)
+    assert column(run_import(site, staff(2), "--new-links", "--dry-run")[0], "link") == ["", ""]
+    second, _ = run_import(site, staff(2), "--new-links")
+    assert second[0]["link"] == ""
+    site.cli("staff1", "reset-password", first[1]["link"], *PASSWORD, code=1)
+    site.cli("staff1", "reset-password", second[1]["link"], *PASSWORD)
+
+
+ENTRA = """userPrincipalName,displayName,surname,mail,givenName,id,userType,accountEnabled
+cpaz@example.org,Carla Paz,Paz,carla@example.org,Carla,a-1,Member,True
+dora@example.org,Dora Gone,Gone,,Dora,a-2,Member,FALSCH
+eva_example.com#EXT#@example.org,Eva Outside,,eva@example.com,,a-3,Member,True
+hugo@example.com,Hugo Outside,,,,a-4,Guest,True
+"""
+
+
+@scenario
+def exports_are_read_as_they_are(site: Organization) -> None:
+    site.open()
+    google = """First Name [Required],Last Name [Required],Email Address [Required],Password [Required],Status [READ ONLY],Recovery Email
+José,Muñoz,Jose.Munoz@example.org,****,Active,jose@example.com
+Jo,Øst,jo@example.org,****,Active,
+Beto,Gone,beto@example.org,****,Suspended,
+"""
+    slack = """username,email,status,billing-active,has-2fa,has-sso,userid,fullname,displayname,expiration-timestamp
+ines-b,ines@example.org,Primary Owner,1,0,0,U1,Inés Bravo,ines,
+invited,invited@example.org,Member,0,0,0,U2,,,
+deploy,botuser@example.com,Bot,0,0,0,U3,???,,
+luis,luis@example.com,Single-Channel Guest,0,0,0,U4,Luis,,
+olga,olga@example.org,On leave,0,0,0,U5,Olga,,
+"""
+    for content, people, notices in [
+        (google, [("jose.munoz", "José Muñoz", "Jose.Munoz@example.org"), ("jo_ost", "Jo Øst", "jo@example.org")], ["deactivated people: 1 (row 4)"]),
+        (ENTRA, [("cpaz", "Carla Paz", "carla@example.org")], ["deactivated people: 1", "external guests: 2 (rows 4, 5)"]),
+        (slack, [("ines_b", "Inés Bravo", "ines@example.org"), ("invited", "invited", "invited@example.org"), ("olga", "Olga", "olga@example.org")],
+         ["bots: 1", "external guests: 1", '"On leave" (1)']),
+        ("Email,Name,Surname\nPia <pia@example.org>,Pia,Rey", [("pia", "Pia Rey", "pia@example.org")], []),
+    ]:
+        rows, errors = run_import(site, content)
+        assert [(row["username"], row["name"], row["email"]) for row in rows if row["link"]] == people
+        assert all(notice in errors for notice in notices), errors
+        assert set(column(run_import(site, content)[0], "status")) == {"no_password"}
+    assert len(site.admin_objects("user", "list")) == 8
+
+
+@scenario
+def a_directorys_ids_serve_for_single_sign_on(site: Organization) -> None:
+    site.open()
+    create_token(site)
+    assert column(run_import(site, ENTRA, *SCIM)[0], "status") == ["created"]
+    assert site.admin_objects("user", "show", "cpaz")[0]["scim"]["external_id"] == "a-1"
+
+
+@scenario
+def derived_usernames_collide_visibly(site: Organization) -> None:
+    site.open()
+    people = "email,name,username\nsam@example.org,Sam,\nsam@example.com,Sam,{}\nana@example.org,Another Ana,\n"
+    rows, errors = run_import(site, people.format(""), code=1)
+    assert column(rows, "status") == ["created", "failed", "failed"] and "sam@example.com, belongs to row 2" in errors
+    assert column(run_import(site, people.format("sam2"), code=1)[0], "status") == ["no_password", "created", "failed"]
+    assert "also in row 2" in run_import(site, "email,name\na1b@example.org,A\nA1B@example.org,B", code=2)[1]
+    assert "not valid" in run_import(site, "email,name\nnone,A", code=2)[1]
+
+
+@scenario
+def a_later_export_tells_a_namesake_from_the_same_person(site: Organization) -> None:
+    site.open()
+    run_import(site, "email,name\nkim.wu@example.org,Kim Wu\nal@example.org,Al Roy")
+    rows, errors = run_import(site, "email,name\nkim.wu@example.com,Kim Wu\nAL@example.org,Al Diaz", "--new-links", code=1)
+    assert [(row["status"], row["username"], bool(row["link"])) for row in rows] == [("failed", "kim.wu", False), ("no_password", "al_roy", True)]
+    assert "another address" in errors
+    rows, _ = run_import(site, "email,name\nkim.wu@example.com,Kim Wu\nkim.wu@example.org,Kim Wu", code=1)
+    assert column(rows, "status") == ["failed", "no_password"]
+    rows, _ = run_import(site, "username,email,status,fullname\nkwu,kim.wu@example.org,Member,Kim Wu\njoker,j@example.org,Member,=1+1")
+    assert [(row["status"], row["username"], row["name"]) for row in rows] == [("no_password", "kim.wu", "Kim Wu"), ("created", "joker", "joker")]
+
+
+def absurd_files() -> list[tuple[str, str]]:
+    header, size = "username,name\n", 15 << 20
+    return [
+        (header + "beto," + "é" * (size // 2), "a cell of more than"),
+        (header + "," * size, "more than 16384 cells"),
+        (header + ",\n" * 1_000_000, "nobody is listed"),
+        ("\n" * size, "the limit is"),
+        (header + "x,Bad Row\n" * 500_000, "the rest was not checked"),
+        ("a,b;c\td|e\n" * 1_000_000, "no header"),
+        ((",;\t|" * 4_000 + "\n") * 900, "no header"),
+        (staff(500_000) + "x,Last Row", "row 500002"),
+    ]
+
+
+@scenario
+def absurd_files_are_refused_briefly(site: Organization) -> None:
+    site.open()
+    for content, cause in absurd_files()[:5]:
+        errors = run_import(site, content, code=2)[1]
+        assert cause in errors and len(errors) < 20_000, errors[:200]
+
+
+@manual_scenario
+def cost_of_absurd_files(site: Organization) -> None:
+    site.open()
+    for content, cause in absurd_files():
+        before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+        assert cause in run_import(site, content, code=2)[1]
+        print(f"{cause}: {sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before:.2f} CPU seconds")
 
 
 @scenario
