@@ -80,6 +80,7 @@
 #include "sim/invariants/i77_search.h"
 #include "sim/invariants/i78_backfill.h"
 #include "sim/invariants/i79_recoveries.h"
+#include "sim/invariants/i80_passive_members.h"
 
 namespace chasqui::sim {
 
@@ -185,6 +186,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<JoinsAnnounced>(model_));
   invariants_.push_back(std::make_unique<ScimAccounts>(model_));
   invariants_.push_back(std::make_unique<LeaverFlags>(model_));
+  invariants_.push_back(std::make_unique<PassiveFlags>(model_));
   invariants_.push_back(std::make_unique<CellsHold>(model_, shape));
   invariants_.push_back(std::make_unique<Locality>(shape));
   invariants_.push_back(std::make_unique<CallAgreement>(model_));

@@ -43,6 +43,7 @@
 #include "core/base/bounds.h"
 #include "core/base/text.h"
 #include "core/wire/message_kinds.h"
+#include "core/wire/tick_counter.h"
 
 namespace chasqui::cli {
 namespace {
@@ -396,6 +397,9 @@ class Chat {
     if (const auto* refused = std::get_if<client::SendRefused>(&happening)) return on_refused(*refused);
     if (const auto* marks = std::get_if<client::MarksMoved>(&happening)) return on_marks(*marks);
     if (const auto* counted = std::get_if<client::ReceiptsCounted>(&happening)) return on_counted(counted->counts);
+    if (const auto* passive = std::get_if<client::PassiveChanged>(&happening)) {
+      if (passive->members.conversation() == conversation_.str()) ask_of_newest();
+    }
     if (const auto* receipts = std::get_if<client::ReceiptsDone>(&happening)) return on_receipts(*receipts);
     if (const auto* history = std::get_if<client::HistoryDone>(&happening)) {
       if (tail_request_ != 0 && history->request == tail_request_) on_tail(*history);
@@ -664,13 +668,10 @@ class Chat {
   void on_receipts(const client::ReceiptsDone& done) {
     asked_.erase(done.request);
     if (!conversation_.is_group() || done.receipts.conversation() != conversation_.str()) return;
-    std::uint64_t delivered = 0;
-    std::uint64_t read = 0;
-    for (const client::MemberReceipt& line : done.receipts.members()) {
-      if (line.delivered()) ++delivered;
-      if (line.read()) ++read;
-    }
-    note_counts(done.receipts.seq(), delivered, read, static_cast<std::uint64_t>(done.receipts.members_size()));
+    wire::TickCounter counter;
+    for (const client::MemberReceipt& line : done.receipts.members())
+      counter.add(line.is_passive(), line.delivered(), line.read());
+    note_counts(done.receipts.seq(), counter.counts().delivered(), counter.counts().read(), counter.counts().of());
   }
 
   void on_counted(const client::ReceiptCounts& counts) {

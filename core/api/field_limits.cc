@@ -29,6 +29,7 @@ constexpr std::uint64_t reason_bytes_max = 2'000;
 constexpr std::uint64_t code_bytes_max = 4'096;
 constexpr std::uint64_t verifier_bytes_max = 128;
 constexpr std::uint64_t challenge_characters = 43;
+constexpr std::uint64_t group_data_bytes_max = 1'024;
 constexpr std::uint64_t port_max = 65'535;
 
 constexpr FieldLimit table[] = {
@@ -60,6 +61,10 @@ constexpr FieldLimit table[] = {
     {"CreateGroupRequest", "title", Characters, 1, bounds::group_title_points_max, shared},
     {"CreateGroupRequest", "description", Bytes, none, bounds::group_description_bytes_max, shared},
     {"CreateGroupRequest", "members", Items, none, bounds::group_members_max - 1},
+    {"CreateGroupRequest", "external_id", Bytes, 1, 256},
+    {"CreateGroupRequest", "data", Bytes, none, group_data_bytes_max},
+    {"FindGroupRequest", "external_id", Bytes, 1, 256},
+    {"EditGroupRequest", "data", Bytes, none, group_data_bytes_max},
     {"EditGroupRequest", "title", Characters, 1, bounds::group_title_points_max, shared},
     {"EditGroupRequest", "description", Bytes, none, bounds::group_description_bytes_max, shared},
     {"AddMembersRequest", "users", Items, 1, bounds::group_members_max - 1},
@@ -106,6 +111,8 @@ constexpr FieldLimit table[] = {
     {"CreateHookRequest", "name", Bytes, none, &Limits::device_name_bytes_max, shared},
     {"EmbeddedLoginRequest", "external_id", Bytes, 1, 256},
     {"EmbeddedLoginRequest", "expires_in_s", Value, 1, shard::embedded_login_s_max},
+    {"EmbeddedLoginRequest", "push_after_expiry_s", Value, none, shard::push_after_expiry_s_max},
+    {"SaveGuestRequest", "external_id", Bytes, 1, 256},
     {"FindGuestRequest", "external_id", Bytes, 1, 256},
     {"PollEventsRequest", "wait_s", Value, none, bounds::poll_wait_s_max},
     {"SetWebhookRequest", "url", Bytes, none, url_bytes_max},

@@ -8,6 +8,7 @@
 #include "core/api/users.h"
 #include "core/base/check.h"
 #include "core/base/points.h"
+#include "core/shard/embedded.h"
 #include "core/shard/records.h"
 
 namespace chasqui::api {
@@ -65,6 +66,11 @@ state::Cell cell_for_new_account(Call& call) {
   auto cell = open.begin();
   while (chosen >= (*cell)->shards()) chosen -= (*cell++)->shards();
   return **cell;
+}
+
+absl::Status check_unreserved(const std::string& handle) {
+  if (!handle.starts_with(shard::embedded_handle_prefix)) return absl::OkStatus();
+  return absl::InvalidArgumentError("usernames that begin with guest__ are reserved for guests: choose another");
 }
 
 Task<UserId> new_user_id(Call& call, state::Cell cell, const std::string& handle) {

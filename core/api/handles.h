@@ -26,6 +26,9 @@ inline constexpr int handle_rounds_max = 4;
 // An unused ID in that cell. In cell 0, it is on the shard of `handle`.
 Task<UserId> new_user_id(Call& call, state::Cell cell, const std::string& handle);
 
+// Refuses the username of a new account that would look like an application's guest.
+[[nodiscard]] absl::Status check_unreserved(const std::string& handle);
+
 // The user that the username's row names, which may be only a reservation; 0 if there is no row.
 Task<UserId> holder_of_handle(Call& call, const std::string& handle);
 // Whether a username's holder has had an account, even if it has been deleted. A true result never changes.

@@ -15,14 +15,6 @@ namespace {
 
 constexpr int listings_max = 4;
 
-Query range_query(const std::string& begin, const std::string& end, std::uint32_t rows_max) {
-  Query query(shard_of_key(begin));
-  query.body.mutable_scan()->set_begin(begin);
-  query.body.mutable_scan()->set_end(end);
-  query.body.mutable_scan()->set_rows_max(rows_max);
-  return query;
-}
-
 wire::Cells cells_to_list(Call& call) {
   call.listed_cells = call.cells().added_and_founded();
   return call.cells().founded();
@@ -130,6 +122,14 @@ Task<RowMap> get_rows(Call& call, const std::vector<std::string>& keys, bool is_
     for (peer::StateRow& row : *result.rows.mutable_rows()) rows[row.key()] = std::move(*row.mutable_value());
   }
   co_return rows;
+}
+
+Query range_query(const std::string& begin, const std::string& end, std::uint32_t rows_max) {
+  Query query(shard_of_key(begin));
+  query.body.mutable_scan()->set_begin(begin);
+  query.body.mutable_scan()->set_end(end);
+  query.body.mutable_scan()->set_rows_max(rows_max);
+  return query;
 }
 
 void Scan::skip_to(const std::string& key) {

@@ -18,6 +18,8 @@ namespace chasqui::api {
 
 using shard::Table;
 
+inline constexpr char first_group_byte = '\x80';  // Group IDs have the top bit set, so they sort after all direct ones.
+
 // Returns an empty message if the bytes do not parse.
 template <class Message>
 [[nodiscard]] Message decode(const std::string& bytes) {
@@ -34,6 +36,9 @@ Task<std::string> get_row(Call& call, const std::string& key);
 using RowMap = std::map<std::string, std::string>;
 Task<RowMap> get_rows(Call& call, const std::vector<std::string>& keys, bool is_optional = false,
                       std::set<ShardId>* unreachable = nullptr);
+
+// The result has the first rows from `begin` to before `end`, which are in one shard.
+[[nodiscard]] Query range_query(const std::string& begin, const std::string& end, std::uint32_t rows_max);
 
 // Reads the rows with a common prefix in one shard, a page at a time.
 class Scan {

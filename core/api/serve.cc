@@ -122,7 +122,8 @@ std::optional<shard::Refused> refuse_access(const Call& call, const Route& route
   const bool is_hook = !call.token.hook_conversation().empty();
   if (access == Access::AnyToken && call.is_bot() && !is_hook) return std::nullopt;
   const shard::TokenUse use{.scope = scope_of(access),
-                            .precedes_totp = access == Access::AnyToken || access == Access::TotpSetup};
+                            .precedes_totp = access == Access::AnyToken || access == Access::TotpSetup,
+                            .lasts_like_pushes = route.operation == Operation::log_out};
   if (auto refused = shard::refuse_token(call.token, call.caller.row, use, call.policy(), call.now().wall))
     return refused;
   if (call.confined_to && !confinement::decide({call.caller.id, call.confined_to}, route.operation).is_listed)

@@ -1,5 +1,5 @@
-// Finds out whom a confined guest shares a conversation with. It never reads the other users' shards, so neither the
-// time that it takes nor its errors show whether they exist.
+// Finds out whom a confined guest shares a conversation with. A miss ends at a fixed time after the request, and no
+// error comes from another user's shard, so neither shows whether that user exists.
 #pragma once
 
 #include <vector>

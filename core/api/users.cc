@@ -318,6 +318,8 @@ Task<StoredAccount> create_account(Call& call, const std::string& handle, const 
   const absl::StatusOr<std::string> folded =
       gateway::fold_handle(gateway::without_blanks_around(handle), call.limits());
   if (!folded.ok()) co_await call.fail(folded.status());
+  const absl::Status is_free = check_unreserved(*folded);
+  if (!is_free.ok()) co_await call.fail(is_free);
   client::SetProfile profile;
   profile.set_name(name);
   const absl::Status name_status = gateway::tidy_profile(profile);

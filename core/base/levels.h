@@ -91,6 +91,8 @@ constexpr std::uint32_t floors = 18;            // retention deletes the rows of
 constexpr std::uint32_t moved_blobs = 18;       // a row records that its file has moved to the object store
 constexpr std::uint32_t shared_checks = 18;     // each node verifies its share of the backup
 constexpr std::uint32_t renditions = 18;        // a message also keeps the small versions of its photos
-constexpr std::uint32_t newest = 18;            // that this program applies
+constexpr std::uint32_t passive_members = 18;   // a group flags the members whose receipts nobody should wait for
+constexpr std::uint32_t applications = 18;  // group data, pushes after a login, and no moderation by confined guests
+constexpr std::uint32_t newest = 18;        // that this program applies
 
 }  // namespace chasqui::levels

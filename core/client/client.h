@@ -93,6 +93,9 @@ struct MarksMoved {  // ✓✓, read: of another member, or the user's own from 
 struct ReceiptsCounted {  // of a group of over 32 members: how many others have that message of this user's
   ReceiptCounts counts;   // with its conversation
 };
+struct PassiveChanged {  // It precedes the receipts that it applies to. At first, a group has no passive members.
+  PassiveMembers members;
+};
 struct UnreadMoved {  // what is unread there, on all of this user's devices
   ConversationId conversation;
   std::uint64_t unread = 0;    // messages of others
@@ -187,9 +190,9 @@ struct DeviceChanged {  // the device got a new id and secret: the owner keeps t
 };
 using Happening =
     std::variant<Connected, Disconnected, Synced, Received, NamesAsked, FileWanted, SendAccepted, SendRefused,
-                 MarksMoved, ReceiptsCounted, UnreadMoved, ReceiptsDone, MarksDone, LookupDone, HistoryDone,
-                 GroupDescribed, HiddenMoved, HiddenSaid, PresenceHeard, TypingHeard, PrivacyDone, ProfileDone,
-                 DevicesDone, DeviceDone, GateMoved, GateDone, JournalOutdated, Ended, DeviceChanged>;
+                 MarksMoved, ReceiptsCounted, PassiveChanged, UnreadMoved, ReceiptsDone, MarksDone, LookupDone,
+                 HistoryDone, GroupDescribed, HiddenMoved, HiddenSaid, PresenceHeard, TypingHeard, PrivacyDone,
+                 ProfileDone, DevicesDone, DeviceDone, GateMoved, GateDone, JournalOutdated, Ended, DeviceChanged>;
 
 // The result of Client::request().
 struct Response {

@@ -146,6 +146,7 @@ bool ClientImpl::on_unasked(MonoTime now, const ServerFrame& frame, Outputs& out
 
 bool ClientImpl::on_answer(MonoTime now, const Request& request, const ServerFrame& frame, Outputs& out) {
   // The server does not push what a response has contained, even if it was the application that asked.
+  if (frame.has_marks()) on_passive(frame.marks(), out);
   for (const Receipt& receipt : frame.marks().receipts()) {
     if (!on_receipt(receipt, out)) return false;
   }
@@ -209,6 +210,7 @@ bool ClientImpl::on_answer(MonoTime now, const Request& request, const ServerFra
     }
     case Asked::Describe: {
       if (!frame.has_group() || frame.group().conversation() != request.conversation.str()) return false;
+      on_passive(frame.group(), out);
       out.happenings.emplace_back(GroupDescribed{request.call, absl::OkStatus(), frame.group()});
       return true;
     }

@@ -209,6 +209,9 @@ class ClientImpl final : public Client {
   [[nodiscard]] bool on_search_page(const Request& request, const HistoryPage& page, Outputs& out);
   [[nodiscard]] bool on_receipt(const Receipt& receipt, Outputs& out);
   [[nodiscard]] bool on_group_receipts(const GroupReceipts& receipts, Outputs& out);
+  void on_passive(const PassiveMembers& members, Outputs& out);
+  void on_passive(const MarksPage& page, Outputs& out);
+  void on_passive(const GroupDescription& group, Outputs& out);
   [[nodiscard]] static bool on_counted(const ReceiptCounts& counts, const std::string& conversation, Outputs& out);
   void on_own_read(const ConversationId& conversation, Seq read, Outputs& out);
   void note_own_events(const ConversationId& conversation, const HistoryPage& page);  // read by some already, maybe
@@ -263,6 +266,7 @@ class ClientImpl final : public Client {
   Acks acks_;
   Backfill backfill_{gaps_, inbox_, acks_, random_, config_};
   Receipts receipts_{UserId()};
+  std::map<std::string, std::vector<std::uint64_t>> passive_;  // by group, unless it has none
   Unread unread_;
   SyncRun sync_;
   Identity identity_;

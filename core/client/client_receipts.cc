@@ -1,4 +1,5 @@
 // What is heard of others' marks, of this user's own from other devices, and of what is unread.
+#include <algorithm>
 #include <utility>
 
 #include "core/client/client_impl.h"
@@ -43,7 +44,43 @@ void ClientImpl::count(const ConversationId& conversation, const Event& event, b
   if (auto moved = unread_.on_event(conversation, event, is_own, is_repeated)) out.happenings.emplace_back(*moved);
 }
 
+void ClientImpl::on_passive(const PassiveMembers& members, Outputs& out) {
+  const auto known = passive_.find(members.conversation());
+  if (known == passive_.end() ? members.users().empty() : std::ranges::equal(known->second, members.users())) return;
+  passive_[members.conversation()].assign(members.users().begin(), members.users().end());
+  if (members.users().empty()) passive_.erase(members.conversation());
+  out.happenings.emplace_back(PassiveChanged{members});
+}
+
+// A page omits the groups that have no passive members.
+void ClientImpl::on_passive(const MarksPage& page, Outputs& out) {
+  for (const PassiveMembers& members : page.passive()) on_passive(members, out);
+  for (const Receipt& receipt : page.receipts()) {
+    if (!passive_.contains(receipt.conversation()) ||
+        std::ranges::count(page.passive(), receipt.conversation(), &PassiveMembers::conversation) > 0)
+      continue;
+    PassiveMembers none;
+    none.set_conversation(receipt.conversation());
+    on_passive(none, out);
+  }
+}
+
+void ClientImpl::on_passive(const GroupDescription& group, Outputs& out) {
+  PassiveMembers members;
+  members.set_conversation(group.conversation());
+  for (const GroupMember& member : group.members()) {
+    if (member.is_passive()) members.add_users(member.user());
+  }
+  on_passive(members, out);
+}
+
 bool ClientImpl::on_group_receipts(const GroupReceipts& receipts, Outputs& out) {
+  if (receipts.counts().empty() && ConversationId::parse(receipts.conversation())) {
+    PassiveMembers members;
+    members.set_conversation(receipts.conversation());
+    *members.mutable_users() = receipts.passive();
+    on_passive(members, out);
+  }
   for (const MemberMarks& marks : receipts.members()) {
     Receipt receipt;
     receipt.set_conversation(receipts.conversation());

@@ -46,6 +46,13 @@ std::map<ConversationId, ReceiptFrame> receipt_frames(UserId self, const client:
     member.set_delivered_seq(receipt.delivered_seq());
     member.set_read_seq(receipt.read_seq());
   }
+  for (const client::PassiveMembers& passive : page.passive()) {
+    const auto found = frames.find(ConversationId::parse(passive.conversation()).value_or(ConversationId()));
+    if (found == frames.end()) continue;  // Without a receipt, there is no tick.
+    auto& [frame, digest] = found->second;
+    for (const std::uint64_t user : passive.users()) digest = fold_marks(digest, {user});
+    *frame.mutable_group_receipts()->mutable_passive() = passive.users();
+  }
   for (const client::ReceiptCounts& counts : page.counts()) {
     const auto conversation = ConversationId::parse(counts.conversation());
     if (!conversation || counts.delivered() == 0) continue;

@@ -103,6 +103,9 @@ absl::Status find_group_change(std::string_view bytes, log::Send& facts) {
   if (facts.change().empty()) return absl::InvalidArgumentError("the group change is empty: specify an action");
   if (payload.has_about())
     return absl::InvalidArgumentError("a group change must not refer to an earlier event: omit the about field");
+  // The custom data is in the key, so an edit that changes only that has no fields.
+  if (facts.key().has_group_data() && payload.change().has_edit() && payload.change().edit().ByteSizeLong() == 0)
+    return absl::OkStatus();
   return check_group_change(payload.change());
 }
 

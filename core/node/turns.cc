@@ -217,6 +217,8 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
       leading.feed.add(index, owed->feed, events);
     } else if (auto* moved = std::get_if<shard::MarksMoved>(&consequence)) {
       receipts_.marks_moved(now, shard, *moved, out);
+    } else if (auto* passive = std::get_if<shard::PassiveChanged>(&consequence)) {
+      receipts_.passive_changed(now, shard, passive->conversation, out);
     } else if (auto* head = std::get_if<shard::IndexMoved>(&consequence)) {
       if (head->marks.head != 0 || head->hides != 0 || head->gate_is_news) sessions_.tell_head(now, shard, *head, out);
     } else if (auto* gate = std::get_if<shard::GateMoved>(&consequence)) {

@@ -30,8 +30,8 @@ using Work = std::array<std::int64_t, Kinds>;
 constexpr Work direct_on_one_node{7, 470, 9, 710, 0, 0, 6, 0};
 constexpr Work direct_on_three_nodes{25, 1471, 30, 2650, 0, 0, 8, 76};
 constexpr Work direct_without_row_cache{7, 470, 9, 710, 7, 0, 6, 0};
-constexpr Work group_on_one_node{12, 1435, 42, 3964, 2, 0, 24, 0};
-constexpr Work group_on_three_nodes{36, 4329, 64, 6878, 3, 0, 25, 129};
+constexpr Work group_on_one_node{12, 1435, 42, 3966, 2, 0, 24, 0};
+constexpr Work group_on_three_nodes{36, 4329, 64, 6881, 3, 0, 25, 129};
 
 // A direct conversation if it has two members, and otherwise a group. The first two members take turns to send.
 class Chat {

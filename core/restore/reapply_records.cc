@@ -4,6 +4,7 @@
 #include "core/base/digest.h"
 #include "core/restore/steps.h"
 #include "core/shard/group_work.h"
+#include "core/shard/passive_members.h"
 #include "core/shard/records.h"
 
 namespace chasqui::restore {
@@ -53,6 +54,17 @@ void record_restore(Editor& editor, const Plan& plan) {
   const std::string id =
       shard::time_ordered_prefix(plan.audit_entry.time_ms(), 0) + shard::big_endian_64(plan.epoch.value());
   editor.put(shard::record_key(ShardId(0), shard::Table::Audit, id), shard::serialize(record));
+}
+
+// The groups may be older than their members' accounts, or may have lost a request to check them.
+void survey_passive_members(Editor& editor) {
+  records::Record marker;
+  marker.set_marker(true);
+  for (const ShardId shard : editor.state().own_shards()) {
+    const auto numbers = editor.state().get<state::Shard>(keys::numbers(shard));
+    if (numbers && numbers->feature_level() >= levels::passive_members)
+      editor.put(shard::passive_survey_key(shard), shard::serialize(marker));
+  }
 }
 
 void rewind_record(Reconciliation& own, const keys::Parsed& key, const Row& row) {

@@ -61,6 +61,7 @@ void Reconciliation::reapply_and_ask() {
     reapply_records(editor_, plan_);
   }
   record_restore(editor_, plan_);
+  survey_passive_members(editor_);
   state().for_each_outside_conversations([&](const keys::Parsed& key, const Row& row) {
     if (key.kind == Record) rewind_record(*this, key, row);
     if (key.kind == Hidden) ask_kept_seq(*this, key.user, key.conversation);

@@ -62,6 +62,7 @@ void send_index_entries(Reconciliation& own, const keys::Parsed& key, const Row&
 void index_membership(Reconciliation& own, UserId user, const ConversationId& id,
                       const exchange::Membership& membership);
 void index_invitation(Editor& editor, UserId user, const ConversationId& id, const exchange::Invited& invited);
+void survey_passive_members(Editor& editor);
 void flag_leaver(Editor& editor, UserId user, const ConversationId& id);
 
 // Asserts what the steps guarantee for any verified input. It reads the state once, without the events.

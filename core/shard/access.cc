@@ -78,6 +78,10 @@ std::int64_t login_expiry_ms(const state::Device& device, std::uint64_t max_age_
   return is_embedded_login(device) ? std::min(device.expires_ms(), too_old_ms) : too_old_ms;
 }
 
+std::int64_t push_expiry_ms(const state::Device& device, std::uint64_t max_age_s) {
+  return login_expiry_ms(device, max_age_s) + std::int64_t{device.push_after_expiry_s()} * 1'000;
+}
+
 bool is_link(const state::Device& device) {
   return device.link_expires_ms() != 0;
 }
@@ -110,7 +114,8 @@ std::optional<Refused> refuse_token(const state::Device& device, const state::Ac
     return refused_for(client::ErrorDetails::LINK_INVALID, client::UNAUTHENTICATED,
                        "a device link is not a token: log in a new device with it");
   }
-  const std::int64_t expiry_ms = login_expiry_ms(device, policy.max_login_age_s);
+  const std::int64_t expiry_ms =
+      (use.lasts_like_pushes ? push_expiry_ms : login_expiry_ms)(device, policy.max_login_age_s);
   if (expiry_ms != 0 && expiry_ms <= now.ms) {
     return refused_for(client::ErrorDetails::LOGIN_EXPIRED, client::UNAUTHENTICATED,
                        "this login has expired: log in again");

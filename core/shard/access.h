@@ -52,6 +52,8 @@ inline constexpr std::uint32_t device_link_s_max = 600;
 [[nodiscard]] std::int64_t login_time_ms(const state::Device& device);
 // Returns 0 if the token never expires.
 [[nodiscard]] std::int64_t login_expiry_ms(const state::Device& device, std::uint64_t max_age_s);
+// When the device's push notifications end, which an application can set to later than that. 0 likewise means never.
+[[nodiscard]] std::int64_t push_expiry_ms(const state::Device& device, std::uint64_t max_age_s);
 
 [[nodiscard]] bool is_link(const state::Device& device);
 // A link is usable until it expires, and while the device that issued it is logged in.
@@ -64,7 +66,8 @@ inline constexpr std::uint32_t device_link_s_max = 600;
 struct TokenUse {
   std::string_view scope = {};  // what a bot's token needs; empty: only a person's device is accepted
   bool accepts_link = false;
-  bool precedes_totp = false;  // it is needed to set up TOTP
+  bool precedes_totp = false;      // it is needed to set up TOTP
+  bool lasts_like_pushes = false;  // it is allowed until push_expiry_ms()
 };
 // Refuses a token with the right secret that has expired, or is not valid for this use. If ends_with_issuer(device),
 // the caller must also check that each authority of its issuer holds.

@@ -158,9 +158,12 @@ struct QuietChanged {  // the user's sessions need it
   UserId user;
   std::string quiet;  // a client.Quiet
 };
-using Consequence =
-    std::variant<EventStored, FeedOwed, MarksMoved, IndexMoved, GateMoved, DeviceGone, PrivacyMoved, PresenceMoved,
-                 BlobStored, ClusterMapMoved, ScrubApplied, ErasureScheduled, WorkQueued, QuietChanged, SettingsResult>;
+struct PassiveChanged {  // the members' ticks depend on it
+  ConversationId conversation;
+};
+using Consequence = std::variant<EventStored, FeedOwed, MarksMoved, IndexMoved, GateMoved, DeviceGone, PrivacyMoved,
+                                 PresenceMoved, BlobStored, ClusterMapMoved, ScrubApplied, ErasureScheduled, WorkQueued,
+                                 QuietChanged, SettingsResult, PassiveChanged>;
 
 // A CheckHash that does not fit: this replica's state is not what the leader's was at that index.
 struct HashDiffers {

@@ -370,6 +370,7 @@ std::string describe(const Consequence& consequence) {
       return absl::StrCat("wakes ", std::string(spec_of(c.key.job).name),
                           c.key.user ? absl::StrCat(" for ", name_of(c.key.user)) : "");
     }
+    std::string operator()(const PassiveChanged& /*c*/) const { return "passive members change"; }
     std::string operator()(const SettingsResult& c) const { return absl::StrCat("settings of ", name_of(c.user)); }
     std::string operator()(const QuietChanged& c) const { return absl::StrCat("quiet of ", name_of(c.user)); }
     std::string operator()(const PresenceMoved& c) const { return absl::StrCat("presence of ", name_of(c.user)); }
@@ -553,6 +554,10 @@ class World {
       body.set_handle(line.word(1));
       body.set_user(line.options.contains("id") ? user_of(line.option("id")).value() : in_cell(line.number("for")));
       body.set_replaces(in_cell(line.number("replaces")));
+    } else if (what == "passive" || what == "active") {
+      log::FlagPassive& body = *command.mutable_flag_passive();
+      (what == "passive" ? body.mutable_passive() : body.mutable_active())->Add(user_of(line.word(1)).value());
+      body.set_conversation(conversation_bytes(line.word(2)));
     } else if (what == "flag") {
       command.mutable_flag_leaver()->set_user(user_of(line.word(1)).value());
       command.mutable_flag_leaver()->set_conversation(conversation_bytes(line.word(2)));

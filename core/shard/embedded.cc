@@ -62,7 +62,9 @@ void evict_embedded_login(const ShardView& view, const log::AddDevice& command, 
     const bool is_valid = login.expires_ms() > view.time().ms;
     const bool is_connected =
         view.level() >= levels::guests && std::ranges::count(command.embedded().connected(), id) > 0;
-    return std::tuple(is_valid, is_valid && is_connected, id);
+    const bool keeps_pushes =
+        login.push_after_expiry_s() != 0 && login.has_push() && push_expiry_ms(login, 0) > view.time().ms;
+    return std::tuple(is_valid && is_connected, keeps_pushes, is_valid, id);
   };
   drop_device(view, user, account, DeviceId(std::ranges::min(account.devices(), {}, worth)), effects);
 }

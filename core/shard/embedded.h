@@ -17,6 +17,7 @@
 namespace chasqui::shard {
 
 inline constexpr std::uint32_t embedded_login_s_max = 3'600;
+inline constexpr std::uint32_t push_after_expiry_s_max = 30 * 86'400;
 // Keeps the handles of embedded accounts in one range, which the directory skips. Only is_embedded() identifies one.
 inline constexpr std::string_view embedded_handle_prefix = "guest__";
 inline constexpr char no_embedding_yet[] =
@@ -35,7 +36,8 @@ inline constexpr char no_embedding_yet[] =
 [[nodiscard]] std::optional<Refused> refuse_application_change(const ShardView& view, const state::Account& account,
                                                                const log::AccountChange& change);
 
-// Removes the oldest login that has expired, or else that is not connected, or else of all. The caller puts `account`.
+// Removes the oldest of the least useful logins: expired ones, then idle ones, then those whose pushes outlive them,
+// and then connected ones. The caller puts `account`.
 void evict_embedded_login(const ShardView& view, const log::AddDevice& command, state::Account& account,
                           Effects& effects);
 

@@ -139,7 +139,9 @@ Refusal refuse_permissions(const client::GroupPermissions& set) {
 }
 
 Refusal refuse_edit(const Changer& by, const client::EditGroup& edit) {
-  if (!edit.has_title() && !edit.has_description() && !edit.has_picture()) return client::INVALID_ARGUMENT;
+  if (!edit.has_title() && !edit.has_description() && !edit.has_picture() && by.new_data == nullptr)
+    return client::INVALID_ARGUMENT;
+  if (by.new_data != nullptr && by.user.value() != by.group->creator()) return client::PERMISSION_DENIED;
   if (by.member->role() < by.group->permissions().edit()) return client::PERMISSION_DENIED;
   // A title or description reaches every member, as a message does.
   const bool is_muted = by.member->muted_until_ms() > by.view.time().ms;

@@ -32,6 +32,7 @@ struct Changer {
   // A restore repeats each departure as a removal. It has already decided which invitations and links remain.
   bool removal_keeps_grants = false;
   std::span<const std::uint64_t> passed_over = {};  // see log.Send.passed_over
+  const std::string* new_data = nullptr;            // see log.SendKey.group_data
 };
 
 // Why that may not be, a client::Code; nullopt: it may. Reads only.

@@ -25,6 +25,7 @@
 #include "core/shard/group_audit.h"
 #include "core/shard/group_change.h"
 #include "core/shard/group_grants.h"
+#include "core/shard/passive_members.h"
 #include "core/shard/sender_row.h"
 #include "core/shard/sending.h"
 #include "core/shard/server_change.h"
@@ -76,8 +77,9 @@ std::optional<std::uint32_t> refuse_message(const Changer& by, const state::Head
   if (edits && by.member->role() < by.group->permissions().edit()) return client::PERMISSION_DENIED;
   // What he does not see is not there for him.
   if (command.about_kind() != 0 && !sees(by.member->intervals(), Seq(command.about_seq()))) return client::NOT_FOUND;
-  const auto refused =
-      refuse_about(by.view, by.conversation, header, command, target, by.member->role() >= client::ADMIN);
+  const bool is_confined = command.is_confined() && by.view.level() >= levels::applications;
+  const bool may_moderate = by.member->role() >= client::ADMIN && !is_confined;
+  const auto refused = refuse_about(by.view, by.conversation, header, command, target, may_moderate);
   return refused ? refused : refuse_blobs(by.view, by.conversation, command);
 }
 
@@ -167,6 +169,13 @@ void store_change(const Changer& by, const log::Send& command, client::GroupChan
   if (change.has_delete_group() && by.view.level() >= levels::group_erasure) {
     schedule_erasure(by.view, by.conversation, group, effects);
   }
+  if (by.new_data != nullptr) group.set_data(*by.new_data);
+  if (change.has_create() && by.view.level() >= levels::applications)
+    group.set_external_id(command.key().group_external_id());
+  const Seq seq(header.head());
+  const auto is_new = [seq](const state::Member& member) { return joined(member) == seq; };
+  if (by.view.level() >= levels::passive_members && std::ranges::any_of(group.members(), is_new))
+    add_passive_work(passive_work_key(by.view.shard(), by.conversation, seq), effects);
   *event.mutable_change() = std::move(change);
   store_event(by.view, by.conversation, event, audience_of(group, gone), effects);
   effects.put(keys::group(by.view.shard(), by.conversation), std::move(group));
@@ -203,6 +212,9 @@ Effects send_to_group(const ShardView& view, const ConversationId& conversation,
   by.device = command.has_key() ? command.key().device() : command.device();
   if (view.level() >= levels::organizations)
     by.passed_over = {command.passed_over().data(), static_cast<std::size_t>(command.passed_over_size())};
+  const bool can_set_data = wanted != nullptr && (wanted->has_create() || wanted->has_edit());
+  if (can_set_data && command.key().has_group_data() && view.level() >= levels::applications)
+    by.new_data = &command.key().group_data();
   std::optional<state::Member> server;  // it has an owner's rights without being a member
   if (wanted != nullptr && is_server_change(by, command, *wanted)) {
     server.emplace().set_role(client::OWNER);

@@ -19,16 +19,17 @@ struct AccountPolicy;
 namespace chasqui::shard {
 
 // The columns: the name, the JobScope, the coroutine in core/api/, and further members of JobSpec.
-#define CHASQUI_JOBS(X)                                                                                             \
-  X(PendingWork, User, do_pending_work, .queue = {Table::Pending}, .wakes_on_removal = true, .reviews_polls = true) \
-  X(ExpiredRecords, Shard, remove_expired_records, .never_ends = true)                                              \
-  X(Retention, Shard, enforce_retention, .queue = {Table::Settings, sweep_setting}, .wakes_on_removal = true,       \
-    .sets_client_cutoff = true)                                                                                     \
-  X(Leavers, Shard, flag_leavers, )                                                                                 \
-  X(DuePushes, Shard, find_due_pushes, )                                                                            \
-  X(Push, Device, deliver_pushes, .finder = Job::DuePushes, .wakes_on_inattention = true)                           \
-  X(GroupWork, User, do_group_work, .queue = {Table::GroupWork, "w"}, .level = levels::organizations)               \
-  X(ScimGroups, Shard, follow_scim_groups, .queue = {Table::Work, "scim/"}, .level = levels::scim_lifecycle)        \
+#define CHASQUI_JOBS(X)                                                                                                \
+  X(PendingWork, User, do_pending_work, .queue = {Table::Pending}, .wakes_on_removal = true, .reviews_polls = true)    \
+  X(ExpiredRecords, Shard, remove_expired_records, .never_ends = true)                                                 \
+  X(Retention, Shard, enforce_retention, .queue = {Table::Settings, sweep_setting}, .wakes_on_removal = true,          \
+    .sets_client_cutoff = true)                                                                                        \
+  X(Leavers, Shard, flag_leavers, )                                                                                    \
+  X(DuePushes, Shard, find_due_pushes, )                                                                               \
+  X(Push, Device, deliver_pushes, .finder = Job::DuePushes, .wakes_on_inattention = true)                              \
+  X(GroupWork, User, do_group_work, .queue = {Table::GroupWork, "w"}, .level = levels::organizations)                  \
+  X(ScimGroups, Shard, follow_scim_groups, .queue = {Table::Work, "scim/"}, .level = levels::scim_lifecycle)           \
+  X(PassiveMembers, Shard, flag_passive_members, .queue = {Table::Work, "passive/"}, .level = levels::passive_members) \
   X(NameIndex, Shard, build_name_index, .level = levels::administration, .policy = &AccountPolicy::directory)
 
 enum class Job : std::uint8_t {

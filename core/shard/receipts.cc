@@ -7,6 +7,7 @@
 #include "core/shard/direct.h"
 #include "core/shard/gates.h"
 #include "core/shard/steps.h"
+#include "core/wire/tick_counter.h"
 
 namespace chasqui::shard {
 namespace {
@@ -60,22 +61,22 @@ std::vector<client::MemberReceipt> receipts_of(const state::Group& group, const 
     const state::MemberSteps* steps = steps_of(marks, user);
     lines.push_back(receipt(user, seq, told_of(marks_of(marks, user), user, reader),
                             steps == nullptr ? state::MemberSteps::default_instance() : *steps));
+    lines.back().set_is_passive(member.is_passive());
   }
   return lines;
 }
 
 client::ReceiptCounts counted_receipts(const state::Group& group, const state::GroupMarks& marks,
                                        const state::Member& reader, Seq seq) {
-  client::ReceiptCounts counts;
-  counts.set_seq(seq.value());
+  wire::TickCounter counter;
   for (const state::Member& member : group.members()) {
     if (member.user() == reader.user() || !is_told(member, seq)) continue;
     const UserId user(member.user());
     const ToldMarks told = told_of(marks_of(marks, user), user, reader);
-    counts.set_of(counts.of() + 1);
-    if (told.delivered >= seq) counts.set_delivered(counts.delivered() + 1);
-    if (told.read >= seq) counts.set_read(counts.read() + 1);
+    counter.add(member.is_passive(), told.delivered >= seq, told.read >= seq);
   }
+  client::ReceiptCounts counts = counter.counts();
+  counts.set_seq(seq.value());
   return counts;
 }
 

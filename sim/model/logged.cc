@@ -42,6 +42,7 @@ LoggedSend decode_send(const ConversationId& conversation, const log::Send& send
       logged.renditions.push_back(file.rendition().hash());
   }
   if (send.has_recipient()) logged.recipient = {send.recipient().stance(), send.recipient().version()};
+  logged.is_confined = send.is_confined();
   logged.is_trusted = send.recipient().trusted();
   logged.recipient_status = send.recipient().status();
   logged.leaver_flag = send.recipient().leaver_flag();
@@ -248,6 +249,8 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
     } else if (command.has_apply_retention()) {
       const auto id = ConversationId::parse(command.apply_retention().conversation());
       if (id) entry.commands.emplace_back(LoggedRetention{*id, command.apply_retention().before_ms()});
+    } else if (command.has_flag_passive()) {
+      entry.commands.emplace_back(LoggedPassive{command.flag_passive()});
     } else if (command.has_flag_leaver()) {
       const auto id = ConversationId::parse(command.flag_leaver().conversation());
       if (id) entry.commands.emplace_back(LoggedLeaver{*id, UserId(command.flag_leaver().user())});

@@ -54,6 +54,7 @@ struct LoggedSend {
   std::uint64_t leaver_flag = 0;
   bool has_text = false;
   std::string searchable = {};  // see searchable_part()
+  bool is_confined = false;
 };
 struct LoggedDue {  // of an Expire
   ConversationId conversation;
@@ -161,6 +162,9 @@ struct LoggedRetention {
   ConversationId conversation;
   std::int64_t before_ms = 0;
 };
+struct LoggedPassive {
+  log::FlagPassive command;
+};
 struct LoggedLeaver {
   ConversationId conversation;
   UserId user;
@@ -228,7 +232,7 @@ using LoggedCommand =
     std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked, LoggedDue,
                  LoggedHide, LoggedGate, LoggedDecline, LoggedLevel, LoggedReservation, LoggedAccount, LoggedPrivacy,
                  LoggedProfile, LoggedBlob, LoggedDueBlob, LoggedCheck, LoggedStores, LoggedScrub, LoggedGroupErasure,
-                 LoggedTransaction, LoggedRetention, LoggedLeaver, LoggedWork, LoggedChat, LoggedQuiet,
+                 LoggedTransaction, LoggedRetention, LoggedLeaver, LoggedPassive, LoggedWork, LoggedChat, LoggedQuiet,
                  LoggedSubscription, LoggedPushResult, LoggedSetting, LoggedMovedBlob>;
 
 // A shard of one of the world's clusters, each of which counts its shards from 0.

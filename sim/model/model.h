@@ -176,6 +176,7 @@ class Model {
   [[nodiscard]] bool is_stranger(const ConversationId& id, UserId user, DeviceId device) const;
   [[nodiscard]] Marks marks(const ConversationId& id, UserId user) const;
   [[nodiscard]] std::uint64_t leaver_flag(const ConversationId& id, UserId user) const;
+  [[nodiscard]] bool is_passive(const ConversationId& id, UserId member) const;
   // What another member may have heard of them at most.
   [[nodiscard]] Marks marks_told(const ConversationId& id, UserId user) const;
   [[nodiscard]] Unread unread(const ConversationId& id, UserId user) const;
@@ -250,6 +251,7 @@ class Model {
   [[nodiscard]] static bool is_deleted(const Conversation& conversation, Seq seq);
   void recount_after(const ConversationId& id, Seq seq);
   void apply(const LoggedEntry& entry, const LoggedLeaver& leaver);
+  void apply(const LoggedEntry& entry, const LoggedPassive& flags);
   void learn_status(const LoggedEntry& entry, const LoggedSend& send);
   void apply(const LoggedEntry&, const LoggedWork&) {}
   client::Code change_chat(const LoggedEntry& entry, const LoggedChat& chat);
@@ -349,6 +351,7 @@ class Model {
   std::map<LoggedShard, std::deque<std::pair<RaftIndex, Owed>>> owed_;        // above the shard's cursor
   std::map<std::tuple<LoggedShard, UserId, ConversationId>, Parked> parked_;  // by the shard that owes it
   std::vector<Untold> untold_;
+  std::map<std::pair<ConversationId, UserId>, Seq> passive_;  // with the event by which the member had joined
 };
 
 // The settings after a valid change. A hidden message gets no star.

@@ -1,4 +1,4 @@
-// The model of state.DirectMember.leaver_flag.
+// The model of state.DirectMember.leaver_flag and state.Member.is_passive.
 #include "sim/model/model.h"
 
 namespace chasqui::sim {
@@ -22,6 +22,21 @@ void Model::learn_status(const LoggedEntry& entry, const LoggedSend& send) {
 std::uint64_t Model::leaver_flag(const ConversationId& id, UserId user) const {
   const Conversation* known = conversation(id);
   return known != nullptr && known->gates.contains(user) ? known->gates.at(user).leaver_flag : 0;
+}
+
+void Model::apply(const LoggedEntry& /*entry*/, const LoggedPassive& flags) {
+  const ConversationId id = ConversationId::parse(flags.command.conversation()).value_or(ConversationId());
+  if (level_ < 18 || group(id) == nullptr) return;
+  for (const std::uint64_t user : flags.command.active()) passive_.erase({id, UserId(user)});
+  for (const std::uint64_t user : flags.command.passive()) {
+    if (group(id)->is_member(UserId(user))) passive_[{id, UserId(user)}] = group(id)->joined(UserId(user));
+  }
+}
+
+// A member who returns has no flag.
+bool Model::is_passive(const ConversationId& id, UserId member) const {
+  const auto flag = passive_.find({id, member});
+  return flag != passive_.end() && flag->second == group(id)->joined(member);
 }
 
 }  // namespace chasqui::sim

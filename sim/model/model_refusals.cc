@@ -8,6 +8,13 @@ std::uint32_t Model::refused_by_group(const GroupModel& group, const LoggedEntry
   const Conversation none;
   const Conversation* known = conversation(send.conversation);
   std::uint32_t refusal = send.refused;
+  // Only its creator changes a group's data, which otherwise takes the same rights as the title.
+  client::GroupChange titled;
+  if (change != nullptr && change->has_edit() && send.key && send.key->has_group_data() && level_ >= 18) {
+    if (refusal == 0 && !send.conversation.is_group_of(send.sender)) refusal = client::PERMISSION_DENIED;
+    (titled = *change).mutable_edit()->set_title("any");
+    change = &titled;
+  }
   if (refusal == 0 && change != nullptr) {
     refusal = send.sender == server_user ? group.refuses_server(*change, UserId(send.key->departed()))
                                          : group.refuses(level_, send.sender, entry.time, *change);
@@ -18,7 +25,7 @@ std::uint32_t Model::refused_by_group(const GroupModel& group, const LoggedEntry
   if (refusal == 0 && change == nullptr) {
     const bool by_moderator = send.key && send.key->by_moderator();
     if (!by_moderator) refusal = group.refuses_message(send.sender, entry.time, send);
-    const bool is_admin = !by_moderator && group.is_admin(send.sender);
+    const bool is_admin = !by_moderator && group.is_admin(send.sender) && !(send.is_confined && level_ >= 18);
     if (refusal == 0) refusal = refused(known == nullptr ? none : *known, entry, send, is_admin);
     if (refusal == 0 && lacks_blob(send)) refusal = client::FAILED_PRECONDITION;
   }

@@ -34,7 +34,7 @@ std::string scope_for(api::Access access) {
 
 }  // namespace
 
-void authorize(Step& step, api::Access access, bool is_hello) {
+void authorize(Step& step, api::Access access, bool is_hello, bool is_logout) {
   const client::Code denied = is_hello ? client::UNAUTHENTICATED : client::PERMISSION_DENIED;
   using api::Access;
   if (access == Access::Anonymous || access == Access::Password) return;
@@ -42,7 +42,7 @@ void authorize(Step& step, api::Access access, bool is_hello) {
   step.stop_if(step.login == nullptr || step.login->is_out, client::UNAUTHENTICATED);
   const Login& login = *step.login;
   step.stop_if(login.is_link, client::UNAUTHENTICATED, Reason::LINK_INVALID);
-  step.stop_if(!is_usable(step.state, login), client::UNAUTHENTICATED,
+  step.stop_if(!(is_logout ? may_get_pushes : is_usable)(step.state, login), client::UNAUTHENTICATED,
                step.caller().is_bot() ? Reason::UNSPECIFIED : Reason::LOGIN_EXPIRED);
   if (step.caller().is_bot()) {
     const bool has_scope =
@@ -104,6 +104,12 @@ bool is_usable(const State& state, const Login& login) {
          !(ends_with_issuer(state, login) && has_ended(state, login.issuer));
 }
 
+bool may_get_pushes(const State& state, const Login& login) {
+  if (login.push_after_expiry_ms == 0) return is_usable(state, login);
+  return !login.is_out && !has_ended(state, login.issuer) &&
+         state.now_ms < expiry_ms(state, login) + login.push_after_expiry_ms;
+}
+
 bool lacks_totp(const State& state, const Login& login, bool to_administer) {
   using enum AccountPolicy::RequireTotp;
   const Account& account = state.accounts.at(login.user);
@@ -117,6 +123,7 @@ bool can_connect(const State& state, const Login& login) {
 
 std::string free_handle(Step& step, const std::string& typed) {
   std::string handle = step.handle(typed);
+  step.refuse_if(handle.starts_with("guest__"), client::INVALID_ARGUMENT);
   for (const auto& [id, account] : step.state.accounts)
     step.refuse_if(account.handle() == handle, client::ALREADY_EXISTS);
   return handle;

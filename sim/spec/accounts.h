@@ -9,7 +9,9 @@
 namespace chasqui::sim::spec {
 
 // Stops unless the caller has this access.
-void authorize(Step& step, api::Access access, bool is_hello);
+void authorize(Step& step, api::Access access, bool is_hello, bool is_logout);
+// Whether the login is usable, or has only expired and gets pushes for longer.
+[[nodiscard]] bool may_get_pushes(const State& state, const Login& login);
 
 [[nodiscard]] std::string grant_id(api::Grant::Kind kind, UserId user, std::uint32_t device);
 [[nodiscard]] Issuer issuer_of(const Step& step);

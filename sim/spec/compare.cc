@@ -43,6 +43,7 @@ constexpr std::string_view unordered_lists[] = {"ConversationPage.items",
                                                 ".links",
                                                 ".presences",
                                                 "MarksPage.receipts",
+                                                "MarksPage.passive",
                                                 "ServerMessage.frames",
                                                 "GroupDescription.invitations"};
 

@@ -21,8 +21,8 @@ void notify(State& state, Account& user, const ConversationId& id, Seq seq, Push
             const Push::Chat& preview) {
   if (!state.policy.push || is_quiet(state, user)) return;
   for (auto& [number, login] : user.logins) {
-    if (!login.push || !is_usable(state, login) || lacks_totp(state, login, false)) continue;
-    const bool has_previews = login.push->previews();
+    if (!login.push || !may_get_pushes(state, login) || lacks_totp(state, login, false)) continue;
+    const bool has_previews = login.push->previews() && is_usable(state, login);
     Push::Chat& chat = *expect_push(state, login).add_chats();
     chat.set_conversation(id.str());
     chat.set_seq(seq.value());

@@ -59,7 +59,8 @@ std::unique_ptr<Message> apply_rule(Step& step, const Request& request) {
       step.assume(operation.name == "ws.renew_device" &&
                   !lacks_totp(step.state, *step.login, false));  // I56 checks the rest.
     } else {
-      authorize(step, operation.access(), operation.route == nullptr);
+      authorize(step, operation.access(), operation.route == nullptr,
+                operation.route != nullptr && operation.route->operation == api::Operation::log_out);
     }
     step.stop_if(!may_request(step.state, step.caller_id(), operation.name), client::PERMISSION_DENIED,
                  Reason::CONFINED);

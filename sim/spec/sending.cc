@@ -44,7 +44,9 @@ LoggedSend command_of(const State& state, const Draft& draft) {
     send.key.emplace().set_id(absl::StrCat(state.model.applied({}).value()));
     send.key->set_device(draft.device);
     send.key->set_by_moderator(draft.by_moderator);
+    if (draft.sets_group_data) send.key->set_group_data("any");
   }
+  send.is_confined = is_confined(state, draft.sender);
   send.about_kind = static_cast<std::uint32_t>(payload.about().kind());
   send.about = Seq(payload.about().seq());
   send.poll_options = static_cast<std::uint32_t>(payload.poll().options_size());
@@ -265,8 +267,9 @@ Seq send_event(Step& step, const Draft& draft) {
 }
 
 void send_over_http(Step& step, const ConversationId& conversation, const client::Payload& payload,
-                    api::Accepted& expected) {
-  const Seq seq = send_event(step, {conversation, step.caller_id(), payload, step.login->id});
+                    api::Accepted& expected, bool sets_group_data) {
+  const Seq seq =
+      send_event(step, {conversation, step.caller_id(), payload, step.login->id, {}, false, sets_group_data});
   expected.set_conversation(conversation.str());
   expected.set_seq(seq.value());
   expected.set_time_ms(step.state.now_ms);

@@ -12,6 +12,7 @@ struct Draft {
   std::uint32_t device = 0;
   OutboxSeq number = {};  // only over a WebSocket
   bool by_moderator = false;
+  bool sets_group_data = false;
 };
 
 // Applies a command to the reference model.
@@ -22,7 +23,7 @@ void erase_old_events(State& state);
 // States the refusals, calls accept() and appends the event.
 Seq send_event(Step& step, const Draft& draft);
 void send_over_http(Step& step, const ConversationId& conversation, const client::Payload& payload,
-                    api::Accepted& expected);
+                    api::Accepted& expected, bool sets_group_data = false);
 // For an event that is not the caller's own. Returns 0 if the conversation refuses it.
 Seq append_event(State& state, const Draft& draft);
 

@@ -59,6 +59,7 @@ struct Login {
   std::uint32_t series = 0;  // the first of the tokens that a bot has rotated to this one
   std::optional<api::SetPushRequest> push;
   std::int64_t subscribed_ms = 0;
+  std::int64_t push_after_expiry_ms = 0;
   bool is_connected = false;
   bool was_confined = false;  // when it connected
 
@@ -178,6 +179,7 @@ struct Account {
   [[nodiscard]] bool is_embedded() const { return shown.has_application(); }
   [[nodiscard]] bool is_person() const { return !is_bot() && !is_embedded(); }
   [[nodiscard]] bool is_active() const { return !is_deleted && !shown.is_suspended(); }
+  [[nodiscard]] bool is_passive() const { return is_bot() || !is_active(); }
   [[nodiscard]] bool is_online() const {
     return std::ranges::any_of(logins, [](const auto& one) { return one.second.is_connected && !one.second.is_link; });
   }
@@ -209,6 +211,8 @@ struct Conversation {
   std::vector<Event> events;
   std::string title;
   std::string description;
+  std::string external_id;
+  std::string data;
   std::vector<std::string> link_secrets;
   bool is_default = false;
   std::string claim_value;

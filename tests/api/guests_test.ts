@@ -261,3 +261,72 @@ test('a_connection_outlives_unused_logins_but_not_the_applications_token', async
   assertHas(await ended, { cause: 'expired' });
   await fails(manager.call('get_me'), 401);
 });
+
+test('an_application_saves_a_user_without_logging_them_in', async (t) => {
+  const [shop, guest] = await newApplication('open');
+  const picture = Buffer.from([0xff, 0xd8, 0xff, 0xe0, 1, 2, 3]).toString('base64');
+  const saved = await shop.call('save_guest', { external_id: 'beto', name: 'Beto', picture });
+  assertHas(await shop.call('save_guest', { external_id: 'beto' }), { id: saved.id, name: 'Beto' });
+  const viewer = await connectGuest(t, guest);
+  const { other } = await viewer.conversation(saved.handle);
+  assert(other);
+  const shown = async () => Buffer.from((await viewer.profile(other)).picture).toString('base64');
+  assert.equal(await shown(), picture);
+  for (const invalid of ['not base64!', Buffer.from('<svg/>').toString('base64'), picture.repeat(5_000)])
+    await fails(shop.call('save_guest', { external_id: 'carla', picture: invalid }), 400);
+  await fails(shop.call('find_guest', { external_id: 'carla' }), 404);
+  await shop.call('save_guest', { external_id: 'beto', picture: '' });
+  assert.equal(await shown(), '');
+});
+
+test('an_external_id_names_one_group_of_its_creator', async () => {
+  const [[shop, guest], [rival]] = [await newApplication('confined'), await newApplication('confined')];
+  const order = { external_id: 'order/1 ñ', title: 'Order', data: '{"item":1}', members: [guest.handle] };
+  const all = await Promise.all(
+    nodes.map((node) => new User(node, shop.token, shop.handle).call('create_group', order)),
+  );
+  const [conversation = '', ...others] = new Set(pluck(all, 'conversation'));
+  assert.deepEqual([others, all.filter(({ is_replay }) => !is_replay).length], [[], 1]);
+  assertHas(await shop.call('create_group', { ...order, title: 'Other' }), { conversation, is_replay: true });
+  const { external_id } = order;
+  assertHas(await shop.call('find_group', { external_id }), { title: 'Order', data: order.data });
+  await fails(rival.call('find_group', { external_id }), 404);
+
+  await shop.call('edit_group', { conversation, data: 'shipped' });
+  await fails(shop.call('edit_group', { conversation, data: 'x'.repeat(1_025) }), 400);
+  assertHas(await guest.call('get_group', { conversation }), { external_id, data: 'shipped' });
+  await shop.call('add_members', { conversation, users: [agent.handle] });
+  await fails(agent.call('edit_group', { conversation, data: 'refunded' }), 403);
+
+  await shop.call('delete_group', { conversation });
+  await fails(shop.call('find_group', { external_id }), 404);
+  assert.notEqual((await shop.call('create_group', order)).conversation, conversation);
+});
+
+test('a_confined_guest_who_inherits_a_group_gains_no_power', async () => {
+  const [shop, ana] = await newApplication('confined');
+  const beto = await newGuest(shop, 'beto');
+  const conversation = await shop.createGroup(ana, beto, agent);
+  await shop.call('remove_member', { conversation, user: agent.handle, ban: true });
+  await shop.call('remove_member', { conversation, user: shop.handle });
+  for (const [guest, other] of [
+    [ana, beto],
+    [beto, ana],
+  ] as const) {
+    await untilListed(guest, conversation);
+    const { seq } = await other.send(conversation, 'the price is 20');
+    await fails(guest.call('delete_message', { conversation, seq }), 403);
+    assert.deepEqual((await guest.call('get_group', { conversation })).banned ?? [], []);
+  }
+});
+
+test('ticks_ignore_a_bot_but_never_claim_a_reader', async (t) => {
+  const [shop, ana] = await newApplication('confined');
+  const beto = await newGuest(shop, 'beto');
+  const [alone, shared] = [await shop.createGroup(ana), await shop.createGroup(ana, beto)];
+  const [buyer, seller] = [await connectGuest(t, ana), await connectGuest(t, beto)];
+  seller.on('message', (message) => message.markRead());
+  const unread = (await buyer.conversation(alone)).send('anyone?');
+  await (await buyer.conversation(shared)).send('hello').until('read');
+  assert.equal(unread.state, 'accepted');
+});

@@ -222,6 +222,7 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   preview_link: { ...writing(accounts, 200), input: () => ({ url: site.publish('<title>Page</title>') }) },
 
   create_group: { ...groups(accounts, 201), input: () => ({ title: 'Team' }) },
+  find_group: { ...groups(accounts, 404), input: () => ({ external_id: 'no such order' }) },
   get_group: { ...groups(groupMembers, 200), input: () => ({ conversation }) },
   edit_group: { ...groups(groupMembers, 200), input: () => ({ conversation, title: 'Crew' }) },
   delete_group: { ...groups(['owner'], 200), input: aGroup },
@@ -287,6 +288,7 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   log_out: { ...unscoped([...accounts, 'botWithoutScope'], 204), input: logOutSpare },
   log_in_embedded: { ...access('embed')(['botWithScope'], 201), input: () => ({ external_id: 'customer-1' }) },
   find_guest: { ...applications(200), input: () => ({ external_id: 'customer-1' }) }, // log_in_embedded creates it.
+  save_guest: { ...applications(200), input: () => ({ external_id: 'customer-1', name: 'Ana' }) },
   rename_guest: { ...applications(204), input: async () => ({ ...(await aGuest()), name: 'Ana' }) },
   suspend_guest: { ...applications(204), input: aGuest },
   restore_guest: { ...applications(204), input: aGuest },

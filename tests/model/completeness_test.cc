@@ -135,9 +135,9 @@ TEST(Completeness, only_the_intended_commands_are_accepted_from_routes_and_nodes
     if (shard::accepts_from(shard::CommandSource::Api, command)) from_api.insert(bodies().field(i)->name());
     if (shard::accepts_from(shard::CommandSource::Node, command)) from_nodes.insert(bodies().field(i)->name());
   }
-  EXPECT_EQ(from_api,
-            (std::set<std::string>{"add_device", "apply_retention", "finish_push", "finish_work", "flag_leaver", "mark",
-                                   "reserve_handle", "set_push", "set_quiet", "touch_device", "transaction"}));
+  EXPECT_EQ(from_api, (std::set<std::string>{"add_device", "apply_retention", "finish_push", "finish_work",
+                                             "flag_leaver", "flag_passive", "mark", "reserve_handle", "set_push",
+                                             "set_quiet", "touch_device", "transaction"}));
   EXPECT_EQ(from_nodes, (std::set<std::string>{"add_device", "create_account", "delete_account", "move_blobs",
                                                "replace_stores", "set_credential"}));
   EXPECT_EQ(shard::source_of(log::Command()), shard::CommandSource::Leader);

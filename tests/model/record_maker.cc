@@ -68,7 +68,11 @@ void put_account_change(const Numbers& draw, LogTime now, log::AccountChange& ch
 log::Command any_administration(const RightShard& shard, const Numbers& draw) {
   log::Command command;
   const ConversationId conversation = draw[2] % 2 == 0 ? any_group(0) : ConversationId::direct(UserId(1), UserId(2));
-  if (draw[0] % 8 == 1 && draw[4] % 4 == 3) {
+  if (draw[0] % 8 == 1 && draw[4] % 4 == 2) {
+    command.mutable_flag_passive()->set_conversation(conversation.str());
+    command.mutable_flag_passive()->add_passive(1 + draw[1] % 4);
+    command.mutable_flag_passive()->add_active(1 + draw[3] % 4);
+  } else if (draw[0] % 8 == 1 && draw[4] % 4 == 3) {
     command.mutable_flag_leaver()->set_conversation(conversation.str());
     command.mutable_flag_leaver()->set_user(1 + draw[1] % 3);
   } else if (draw[0] % 8 == 0) {

@@ -73,6 +73,7 @@ class Comparison {
     for (const UserId user : group.who_knew()) {
       const auto former = row_of<state::FormerMember>(store_, keys::former(here, id_, user));
       const state::Member* member = shard::find_member(*group_, user);
+      if (member != nullptr && member->is_passive() != model_.is_passive(id_, user)) return "a passive flag differs";
       if (member == nullptr && !former) return absl::StrCat("user ", user.value(), " was never a member");
       const shard::Intervals& intervals = former ? former->intervals() : member->intervals();
       for (Seq seq(1); seq <= model_.head(id_); seq = seq.next()) {

@@ -146,6 +146,7 @@ shard::Reply RightShard::answer(const log::Command& command) {
     case log::Command::kReserveHandle:  // the model has only cell 0; I66 follows reservations in the simulator
       return refused(level() < levels::cells ? client::UNAVAILABLE : client::INVALID_ARGUMENT);
     case log::Command::kFlagLeaver: return flag_leaver(command);
+    case log::Command::kFlagPassive: return flag_passive(command);
     case log::Command::kChangeChat: return change_chat(command);
     case log::Command::kSetQuiet:
       go_on(command);

@@ -98,6 +98,8 @@ class RightShard {
   shard::Reply set_push(const log::Command& command);
   // right_shard_leavers.cc
   shard::Reply flag_leaver(const log::Command& command);
+  shard::Reply flag_passive(const log::Command& command);
+  void add_passive_work(const ConversationId& id, Seq seq);
   void add_leaver_work(const std::map<UserId, bool>& suspended_before);
   void add_leaver_work(const sim::LoggedNotice& notice);
   void add_survey(std::uint32_t next_level);
@@ -112,6 +114,7 @@ class RightShard {
   std::map<std::string, records::Pending> pending_;  // by key
   std::map<UserId, records::GroupWork> reviews_;
   std::map<std::string, RaftIndex> leaver_work_;  // by key
+  std::set<std::string> passive_work_;
   std::uint32_t level_ = model_.level(place);
   RaftIndex index_;
   LogTime time_;

@@ -1,6 +1,7 @@
-// The expected responses and rows for suspended and deleted users (core/shard/leavers.h).
+// The expected responses and rows for leavers and passive members (core/shard/leavers.h, passive_members.h).
 #include "core/base/levels.h"
 #include "core/shard/leavers.h"
+#include "core/shard/passive_members.h"
 #include "tests/model/right_shard.h"
 
 namespace chasqui::model {
@@ -12,6 +13,23 @@ shard::Reply RightShard::flag_leaver(const log::Command& command) {
     return refused(client::INVALID_ARGUMENT);
   go_on(command);
   return shard::Done{};
+}
+
+shard::Reply RightShard::flag_passive(const log::Command& command) {
+  if (level() < levels::passive_members) return refused(client::UNAVAILABLE);
+  const auto id = ConversationId::parse(command.flag_passive().conversation());
+  if (!id || !id->is_group()) return refused(client::INVALID_ARGUMENT);
+  go_on(command);
+  return shard::Done{};
+}
+
+void RightShard::add_passive_work(const ConversationId& id, Seq seq) {
+  const sim::GroupModel* group = model_.group(id);
+  if (group == nullptr || level() < levels::passive_members) return;
+  for (const UserId user : group->who_knew()) {
+    if (group->is_member(user) && group->joined(user) == seq)
+      passive_work_.insert(shard::passive_work_key(here, id, seq));
+  }
 }
 
 void RightShard::add_leaver_work(const std::map<UserId, bool>& suspended_before) {
@@ -35,6 +53,8 @@ void RightShard::add_leaver_work(const sim::LoggedNotice& notice) {
 void RightShard::add_survey(std::uint32_t next_level) {
   if (level() >= levels::accounts && level() < levels::organizations && next_level >= levels::organizations)
     leaver_work_[shard::leaver_survey_key(here)] = index_;
+  if (level() >= levels::accounts && level() < levels::passive_members && next_level >= levels::passive_members)
+    passive_work_.insert(shard::passive_survey_key(here));
 }
 
 }  // namespace chasqui::model

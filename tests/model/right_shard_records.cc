@@ -116,6 +116,8 @@ std::map<std::string, std::string> RightShard::record_rows() const {
     record.set_leaver_index(index.value());
     rows[key] = record.SerializeAsString();
   }
+  record.set_marker(true);
+  for (const std::string& key : passive_work_) rows[key] = record.SerializeAsString();
   for (const auto& [user, was_suspended] : model_.accounts().departed()) {
     record.set_was_suspended(was_suspended);
     rows[shard::deleted_key(here, user)] = record.SerializeAsString();

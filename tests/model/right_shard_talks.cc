@@ -56,6 +56,7 @@ shard::Reply RightShard::send(const log::Command& command) {
 
 // Everybody who sees an event is told of it: the members of a group together, but who leaves by it.
 void RightShard::owe_event(const ConversationId& conversation, Seq seq) {
+  add_passive_work(conversation, seq);
   const sim::GroupModel* group = model_.group(conversation);
   if (group != nullptr) owed_.owe(UserId(), conversation, seq, Seq());
   for (const UserId user : model_.audience(conversation, seq)) {

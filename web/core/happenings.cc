@@ -67,6 +67,7 @@ struct Tell {
     to.set_read_seq(h.read.value());
   }
   void operator()(const client::ReceiptsCounted& h) { *out.mutable_receipts_counted() = h.counts; }
+  void operator()(const client::PassiveChanged& h) { *out.mutable_passive_changed() = h.members; }
   void operator()(const client::UnreadMoved& h) {
     UnreadMoved& to = *out.mutable_unread_moved();
     to.set_conversation(h.conversation.str());

@@ -250,6 +250,8 @@ Task<> sign_up(Call& call, const RegisterRequest& request, Login& response) {
   const std::optional<shard::Refused> refused = refuse_registration(call.policy(), request);
   if (refused) co_await reject_stranger(call, *refused);
   const std::string handle = co_await folded_handle(call, request.handle());
+  const absl::Status is_free = check_unreserved(handle);
+  if (!is_free.ok()) co_await reject_argument(call, std::string(is_free.message()));
   co_await check_new_device(call, request.device_name(), request.secret_hash());
   const auto rate = gateway::Rate::per_token_ms(call.limits().registration_address_burst,
                                                 call.limits().registration_address_refill_ms);

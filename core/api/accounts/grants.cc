@@ -40,8 +40,24 @@ Grant::Kind kind_of(const state::Device& device) {
   return shard::is_link(device) ? Grant::DEVICE_LINK : Grant::DEVICE;
 }
 
-void add_device_grants(const Call& call, const StoredAccount& account, std::uint32_t id, const state::Device& device,
-                       Grants& grants) {
+void add_push_grant(const Call& call, const StoredAccount& account, std::uint32_t id, const state::Device& device,
+                    Grants& grants) {
+  const std::int64_t expires_ms = shard::push_expiry_ms(device, call.policy().max_login_age_s);
+  if (!device.has_push() || (expires_ms != 0 && expires_ms <= call.now().wall.ms)) return;
+  state::Issuer subscriber;
+  subscriber.set_credential(state::Issuer::DEVICE);
+  subscriber.set_handle(account.row.handle());
+  subscriber.set_device(id);
+  subscriber.set_time_ms(device.push().renewed_ms());
+  Grant& push =
+      add_grant(grants, {Grant::PUSH_SUBSCRIPTION, account.id, id}, &subscriber, account.row.handle()).description;
+  push.set_name(origin_of(device.push().endpoint()));
+  const std::int64_t lapses_ms = device.push().renewed_ms() + subscription_lifetime_ms;
+  push.set_expires_ms(expires_ms != 0 ? std::min(expires_ms, lapses_ms) : lapses_ms);
+}
+
+void add_device_grant(const Call& call, const StoredAccount& account, std::uint32_t id, const state::Device& device,
+                      Grants& grants) {
   const std::int64_t expires_ms = shard::login_expiry_ms(device, call.policy().max_login_age_s);
   if (expires_ms != 0 && expires_ms <= call.now().wall.ms) return;
   if (shard::is_dead_link(device, account.row, call.now().wall.ms)) return;
@@ -54,18 +70,6 @@ void add_device_grants(const Call& call, const StoredAccount& account, std::uint
   if (expires_ms != 0) out.set_expires_ms(expires_ms);
   if (shard::is_link(device)) out.set_uses_left(1);
   out.set_ends_with_issuer(shard::ends_with_issuer(device) && !device.issuer().authorities().empty());
-  if (!device.has_push()) return;
-
-  state::Issuer subscriber;
-  subscriber.set_credential(state::Issuer::DEVICE);
-  subscriber.set_handle(account.row.handle());
-  subscriber.set_device(id);
-  subscriber.set_time_ms(device.push().renewed_ms());
-  Grant& push =
-      add_grant(grants, {Grant::PUSH_SUBSCRIPTION, account.id, id}, &subscriber, account.row.handle()).description;
-  push.set_name(origin_of(device.push().endpoint()));
-  const std::int64_t lapses_ms = device.push().renewed_ms() + subscription_lifetime_ms;
-  push.set_expires_ms(expires_ms != 0 ? std::min(expires_ms, lapses_ms) : lapses_ms);
 }
 
 }  // namespace
@@ -120,7 +124,10 @@ Task<Grants> grants_of_account(Call& call, const StoredAccount& account) {
     add_grant(grants, {Grant::OUTGOING_WEBHOOK, account.id}, issuer_in(security.webhook()), handle)
         .description.set_name(origin_of(security.webhook().url()));
   }
-  for (const auto& [id, device] : devices) add_device_grants(call, account, id, device, grants);
+  for (const auto& [id, device] : devices) {
+    add_device_grant(call, account, id, device, grants);
+    add_push_grant(call, account, id, device, grants);
+  }
   co_return grants;
 }
 

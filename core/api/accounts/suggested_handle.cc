@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
+#include "core/shard/embedded.h"
 #include "core/shard/search_words.h"
 
 namespace chasqui::api {
@@ -40,6 +41,7 @@ struct HandleCandidate {
     std::ranges::replace_if(text, [](char c) { return c == ' ' || c == '-'; }, '_');
     std::erase_if(text, [](unsigned char c) { return !absl::ascii_isalnum(c) && c != '_' && c != '.'; });
     text = text.substr(std::min(text.find_first_not_of("._"), text.size()), 24);
+    while (text.starts_with(shard::embedded_handle_prefix)) text.erase(shard::embedded_handle_prefix.size() - 1, 1);
   }
   [[nodiscard]] bool has_letters() const { return std::ranges::any_of(text, absl::ascii_isalpha); }
 

@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/chat/events.h"
+#include "core/api/chat/external_groups.h"
 #include "core/api/chat/group_previews.h"
 #include "core/api/handlers.h"
 #include "core/api/rows.h"
@@ -78,9 +79,34 @@ void describe_link(const client::GroupLink& link, GroupLink& out) {
   out.mutable_by()->set_id(link.by());
 }
 
+void describe_creation(const ManagedGroupRow& group, Accepted& response) {
+  client::Accepted first;
+  first.set_seq(1);
+  first.set_time_ms(group.row.created_ms());
+  first.set_again(true);
+  describe_accepted(group.id, first, response);
+}
+
+// A concurrent request with the same external ID may have created the group.
+Task<> find_created_group(Call& call, client::Error failure) {
+  if (failure.code() != client::FAILED_PRECONDITION) co_await call.fail(failure);
+  const auto& request = static_cast<const CreateGroupRequest&>(*call.input.request);
+  const ManagedGroupRow group = co_await find_external_group(call, request.external_id());
+  if (!group.exists()) co_await call.fail(failure);
+  describe_creation(group, static_cast<Accepted&>(*call.response));
+}
+
 }  // namespace
 
 Task<> create_group(Call& call, const CreateGroupRequest& request, Accepted& response) {
+  if (request.has_external_id() || request.has_data()) co_await require_application_level(call);
+  ManagedGroupRow group{new_group_id(call), {}};
+  if (request.has_external_id()) {
+    ManagedGroupRow found = co_await find_external_group(call, request.external_id());
+    group = std::move(found);
+    call.recovery = find_created_group;
+  }
+  if (group.exists()) co_return describe_creation(group, response);
   client::Payload payload;
   client::CreateGroup& create = *payload.mutable_change()->mutable_create();
   create.set_title(request.title());
@@ -88,11 +114,22 @@ Task<> create_group(Call& call, const CreateGroupRequest& request, Accepted& res
   auto& members = *create.mutable_members();
   co_await resolve_members(call, request.members(), members);
   members.erase(std::remove(members.begin(), members.end(), call.caller.id.value()), members.end());
-  const ConversationId id = new_group_id(call);
-  CHASQUI_ASSERT(id.is_group(), "a new group's ID cannot name a direct conversation");
+  log::SendKey details;
+  details.set_group_external_id(request.external_id());
+  if (request.has_data()) details.set_group_data(request.data());
+  CHASQUI_ASSERT(group.id.is_group(), "a new group's ID cannot name a direct conversation");
   const bool has_members = !members.empty();
-  co_await append_event(call, id, std::move(payload), response);
+  co_await append_event(call, group.id, std::move(payload), response, details);
   if (has_members) co_await report_invited(call, response);
+}
+
+Task<> find_group(Call& call, const FindGroupRequest& request, Group& response) {
+  const ManagedGroupRow group = co_await find_external_group(call, request.external_id());
+  if (!group.exists())
+    co_await call.fail(client::NOT_FOUND, "you have no group with this external_id: create it with POST /v1/groups");
+  ConversationRequest by_id;
+  by_id.set_conversation(group.id.hex());
+  co_await get_group(call, by_id, response);
 }
 
 Task<> get_group(Call& call, const ConversationRequest& request, Group& response) {
@@ -103,6 +140,8 @@ Task<> get_group(Call& call, const ConversationRequest& request, Group& response
   response.set_title(group.title());
   response.set_description(group.description());
   response.set_created_ms(group.created_ms());
+  if (!group.external_id().empty()) response.set_external_id(group.external_id());
+  if (!group.data().empty()) response.set_data(group.data());
   for (const client::GroupMember& member : group.members()) {
     Member& listed = *response.add_members();
     listed.mutable_user()->set_id(member.user());
@@ -125,11 +164,15 @@ Task<> get_group(Call& call, const ConversationRequest& request, Group& response
 }
 
 Task<> edit_group(Call& call, const EditGroupRequest& request, Accepted& response) {
-  client::GroupChange change;
-  client::EditGroup& edit = *change.mutable_edit();
+  const ConversationId group = co_await resolve_group(call, request.conversation());
+  if (request.has_data()) co_await require_application_level(call);
+  client::Payload payload;
+  client::EditGroup& edit = *payload.mutable_change()->mutable_edit();
   if (request.has_title()) edit.set_title(request.title());
   if (request.has_description()) edit.set_description(request.description());
-  return change_group(call, request.conversation(), std::move(change), response);
+  log::SendKey details;
+  if (request.has_data()) details.set_group_data(request.data());
+  co_await append_event(call, group, std::move(payload), response, details);
 }
 
 Task<> delete_group(Call& call, const ConversationRequest& request, Accepted& response) {

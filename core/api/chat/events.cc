@@ -157,12 +157,14 @@ void describe_accepted(const ConversationId& conversation, const client::Accepte
   if (accepted.recipient_is_suspended()) out.set_recipient_is_suspended(true);
 }
 
-Task<> append_event(Call& call, const ConversationId& conversation, client::Payload payload, Accepted& response) {
+Task<> append_event(Call& call, const ConversationId& conversation, client::Payload payload, Accepted& response,
+                    log::SendKey details) {
   CHASQUI_ASSERT(call.caller.id && routes()[call.input.operation].appends_event(),
                  "only a user appends events, through a route that takes an Idempotency-Key");
   const client::ClientFrame frame = send_frame(call, conversation, std::move(payload));
   co_await call.enforce(call.context.request_rates.take_send(call.now().mono, call.requester(), frame.send()));
   Query query = keyed_query(call, conversation, frame);
+  query.body.mutable_send_key()->MergeFrom(details);
   if (!call.input.idempotency_key.empty()) query.body.mutable_send_key()->MergeFrom(send_key_of(call, conversation));
   CHASQUI_ASSERT(query.body.send_key().id().size() == 16,
                  "a send has a key, so that it can be repeated after a leader change");

@@ -22,7 +22,8 @@ namespace chasqui::api {
 void describe_accepted(const ConversationId& conversation, const client::Accepted& accepted, Accepted& out);
 
 // Sends for the caller, within the caller's rate limits and under the request's Idempotency-Key.
-Task<> append_event(Call& call, const ConversationId& conversation, client::Payload payload, Accepted& response);
+Task<> append_event(Call& call, const ConversationId& conversation, client::Payload payload, Accepted& response,
+                    log::SendKey details = {});
 
 // Whether the event is a message or a reply that is neither erased nor withheld.
 [[nodiscard]] inline bool is_readable_message(const client::Event& event) {

@@ -69,6 +69,8 @@
   X(post_hook, "POST", "/v1/hooks/{token}", Hook, HookRequest, Accepted, 200,                                          \
     "Post to an incoming webhook in Slack's format")                                                                   \
   X(create_group, "POST", "/v1/groups", Groups, CreateGroupRequest, Accepted, 201, "Create a group")                   \
+  X(find_group, "GET", "/v1/groups", Groups, FindGroupRequest, Group, 200,                                             \
+    "Find a group that you have created by your own ID of it")                                                         \
   X(get_group, "GET", "/v1/groups/{conversation}", Groups, ConversationRequest, Group, 200,                            \
     "Get a group and its members")                                                                                     \
   X(edit_group, "PATCH", "/v1/groups/{conversation}", Groups, EditGroupRequest, Accepted, 200, "Edit a group")         \

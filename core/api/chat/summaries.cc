@@ -91,6 +91,7 @@ Task<> get_receipts(Call& call, const MessageRequest& request, Receipts& respons
     Receipt& receipt = *response.add_members();
     receipt.mutable_user()->set_id(member.user());
     receipt.set_is_delivered(member.delivered());
+    if (member.is_passive()) receipt.set_is_passive(true);
     if (member.delivered_ms() != 0) receipt.set_delivered_ms(member.delivered_ms());
     if (call.caller.row.reads_private()) continue;  // A user who sends no read receipts gets none.
     receipt.set_is_read(member.read());

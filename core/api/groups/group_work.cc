@@ -16,6 +16,7 @@
 #include "core/api/groups/automatic_groups.h"
 #include "core/api/groups/automatic_members.h"
 #include "core/api/groups/managed_groups.h"
+#include "core/api/groups/passive_members.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
@@ -112,7 +113,7 @@ Task<GroupIds> groups_in_index(Call& call, UserId user) {
   std::string prefix = keys::index(shard_of(user, call.shards()), user, ConversationId());
   prefix.resize(prefix.size() - sizeof(ConversationId));
   Scan scan(prefix, 256);
-  scan.skip_to(prefix + '\x80');  // group IDs have the top bit set
+  scan.skip_to(prefix + first_group_byte);
   GroupIds groups;
   while (!scan.is_done()) {
     const peer::ApiRows page = co_await scan.next(call);
@@ -152,7 +153,9 @@ Task<> review_groups(Call& call, UserId user, const records::GroupWork& work) {
   for (const ConversationId& id : order) {
     const ManagedGroupRow group = co_await read_managed_group(call, id);
     co_await end_group_grants(call, group, user, work.time_ms());
-    if (shard::find_member(group.row, user) != nullptr) co_await replace_suspended_owner(call, id);
+    if (shard::find_member(group.row, user) == nullptr) continue;
+    co_await request_passive_check(call, id);
+    co_await replace_suspended_owner(call, id);
   }
 }
 

@@ -20,7 +20,6 @@ namespace chasqui::api {
 namespace {
 
 constexpr std::uint32_t flags_per_round = 64;
-constexpr char first_group_byte = '\x80';  // group IDs have the top bit set, so they sort after all direct ones
 
 void add_flag(const Call& call, const ConversationId& conversation, UserId user, std::vector<Query>& flags) {
   if (!conversation.has_direct_member(user) || conversation.is_with_oneself()) return;

@@ -14,7 +14,7 @@
 namespace chasqui::api {
 namespace {
 
-constexpr char no_such_guest[] = "this application has no such user: a user exists from their first login";
+constexpr char no_such_guest[] = "this application has no such user: create it with PUT /v1/embedded/users";
 
 // The response is the same for a user who does not exist and for one who belongs to somebody else.
 Task<> conceal_missing_user(Call& call, client::Error failure) {

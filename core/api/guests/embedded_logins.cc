@@ -1,4 +1,4 @@
-// The route by which an application logs in its own users (docs/decisions/0046-embedded-accounts.md).
+// The routes by which an application creates and logs in its users (docs/decisions/0046-embedded-accounts.md).
 //
 // A record maps the application's ID of a user to the account. For an account in cell 0, the handle is chosen so that
 // both are on one shard, and one transaction creates both. For an account in another cell, the record is written first
@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/access_log.h"
 #include "core/api/accounts/display_names.h"
+#include "core/api/chat/external_groups.h"
 #include "core/api/commit.h"
 #include "core/api/entry_points.h"
 #include "core/api/guests/applications.h"
@@ -19,6 +20,8 @@
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
+#include "core/base/digest.h"
+#include "core/gateway/profile_content.h"
 #include "core/shard/access.h"
 #include "core/shard/embedded.h"
 
@@ -99,10 +102,35 @@ Task<StoredAccount> find_or_create_embedded(Call& call, const std::string& exter
 
 }  // namespace
 
+Task<> save_guest(Call& call, const SaveGuestRequest& request, Account& response) {
+  const absl::StatusOr<std::string> name = fit_display_name(request.name());
+  if (!name.ok()) co_await call.fail(name.status());
+  client::ClientFrame frame;
+  client::SetProfile& profile = *frame.mutable_set_profile();
+  if (request.has_picture() && !absl::Base64Unescape(request.picture(), profile.mutable_picture()))
+    co_await call.invalid("picture must be Base64, without a prefix such as data:");
+  const absl::Status is_valid_picture = gateway::tidy_profile(profile);
+  if (!is_valid_picture.ok()) co_await call.fail(is_valid_picture);
+
+  StoredAccount account = co_await find_or_create_embedded(call, request.external_id(), *name);
+  // An application may repeat this request for each page view, so an unchanged user is not written.
+  const std::string hash = profile.picture().empty() ? "" : std::string(view(blake2b_256(profile.picture())));
+  if (hash == account.row.picture_hash()) profile.clear_picture();
+  if (request.has_name() && *name != account.row.name()) profile.set_name(*name);
+  if (profile.has_name() || profile.has_picture()) {
+    Query query = frame_query(call, shard_of(account.id, call.shards()), frame);
+    query.body.set_user(account.id.value());
+    co_await call.ask(std::move(query));
+    if (profile.has_name()) account.row.set_name(*name);
+  }
+  describe_account(account, response);
+}
+
 Task<> log_in_embedded(Call& call, const EmbeddedLoginRequest& request, EmbeddedLogin& response) {
   CHASQUI_ASSERT(call.is_bot() && shard::has_scope(call.token, shard::embed_scope), "an application is a bot");
   const absl::StatusOr<std::string> name = fit_display_name(request.name());
   if (!name.ok()) co_await call.fail(name.status());
+  if (request.push_after_expiry_s() != 0) co_await require_application_level(call);
   const StoredAccount account = co_await find_or_create_embedded(call, request.external_id(), *name);
   if (account.row.security().is_suspended_by_application()) {
     co_await call.fail(shard::refused_for(client::ErrorDetails::SUSPENDED, client::PERMISSION_DENIED,
@@ -123,6 +151,7 @@ Task<> log_in_embedded(Call& call, const EmbeddedLoginRequest& request, Embedded
   add.set_secret_hash(secret_hash(secret));
   *add.mutable_embedded()->mutable_issuer() = caller_as_issuer(call);
   add.mutable_embedded()->set_lasts_s(request.expires_in_s());
+  add.mutable_embedded()->set_push_after_expiry_s(request.push_after_expiry_s());
   add_access_entry(call, query, "login.embedded", account.row.handle());
   const Result added = co_await call.ask(std::move(query));
 

@@ -4,6 +4,8 @@
 #define CHASQUI_GUESTS_ROUTES(X)                                                                        \
   X(log_in_embedded, "POST", "/v1/embedded/logins", Embed, EmbeddedLoginRequest, EmbeddedLogin, 201,    \
     "Create or find a user by your application's ID, and get a short-lived login")                      \
+  X(save_guest, "PUT", "/v1/embedded/users", Guests, SaveGuestRequest, Account, 200,                    \
+    "Create or update a user by your application's ID, without a login")                                \
   X(find_guest, "GET", "/v1/embedded/users", Guests, FindGuestRequest, Account, 200,                    \
     "Find a user by your application's ID")                                                             \
   X(rename_guest, "PUT", "/v1/embedded/users/{user}/name", Guests, RenameGuestRequest, Empty, 204,      \

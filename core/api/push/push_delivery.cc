@@ -46,9 +46,16 @@ void add_done(const records::PushQueue::Item& item, std::uint64_t notified_seq, 
   done.set_notified_seq(notified_seq);
 }
 
-// A device gets pushes only while its token could read the messages.
+// An expired login cannot read the messages, so it learns only that there are some.
+bool shows_previews(const Call& call) {
+  const std::int64_t expiry_ms = shard::login_expiry_ms(call.token, call.policy().max_login_age_s);
+  return call.token.push().previews() && (expiry_ms == 0 || call.now().wall.ms < expiry_ms);
+}
+
+// A device gets pushes only while its token could read the messages, or for as long afterwards as its application says.
 Task<bool> may_push(Call& call) {
-  if (!call.policy().push || shard::refuse_token(call.token, call.caller.row, {}, call.policy(), call.now().wall))
+  if (!call.policy().push ||
+      shard::refuse_token(call.token, call.caller.row, {.lasts_like_pushes = true}, call.policy(), call.now().wall))
     co_return false;
   if (!shard::ends_with_issuer(call.token)) co_return true;
   const bool is_ended = co_await has_ended(call, call.token.issuer());
@@ -105,7 +112,7 @@ Task<bool> notify_of(Call& call, const client::Quiet& quiet, std::vector<PushNew
   co_await find_push_news(call, all);
   co_await drop_quiet_news(call, quiet, all);
   if (std::ranges::count(all, Notifies, &PushNews::verdict) != 0) {
-    PushMessage message = co_await compose_push(call, all, call.token.push().previews());
+    PushMessage message = co_await compose_push(call, all, shows_previews(call));
     const ExternalResponse response = co_await send_push(call, std::move(message), finish);
     if (finish.outcome() == log::FinishPush::FAILED)
       finish.set_retry_after_ms(push_backoff_ms(call, response, failures));

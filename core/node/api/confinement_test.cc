@@ -123,6 +123,30 @@ TEST_F(Confinement, an_outsider_looks_like_nobody_until_they_share_a_group) {
   EXPECT_EQ(look_up("beto").error().code(), client::NOT_FOUND);
 }
 
+TEST_F(Confinement, a_guest_with_many_groups_finds_the_members_of_each_and_nobody_else) {
+  const auto add_group = [&](const std::string& member) {
+    const std::string wanted = absl::StrCat("title: 'Order' members: ['", member, "']");
+    const auto created = body<api::Accepted>(call(world, &shop, create_group, wanted));
+    return created.conversation();
+  };
+  const std::string own = absl::StrCat("id:", guest.user.value());
+  const auto finds = [&](const std::string& handle) {
+    return call(world, &guest, get_profile, "user: '" + handle + "'").code == 0;
+  };
+  for (int i = 0; i < 4; ++i) {
+    const std::string handle = absl::StrCat("buyer", i);
+    world.provision(handle);
+    add_group(handle + "', '" + own);
+    for (int j = 0; j < 40; ++j) add_group(handle);
+    for (int j = 0; j < 20; ++j) add_group(own);
+  }
+  for (int i = 0; i < 70; ++i) add_group("beto");
+  world.run_for(seconds(2));
+  for (int i = 0; i < 4; ++i) EXPECT_TRUE(finds(absl::StrCat("buyer", i))) << i;
+  EXPECT_FALSE(finds("beto"));
+  EXPECT_FALSE(finds("ana"));
+}
+
 TEST_F(Confinement, a_refused_send_leaves_no_gap_before_a_reply) {
   const Client session = connect();
   const ConversationId chat = ConversationId::direct(guest.user, ana.user);

@@ -109,6 +109,37 @@ TEST_F(PushDelivery, a_guest_gets_none_after_the_token_of_its_application_is_rev
   EXPECT_EQ(pushes.size(), 1U);
 }
 
+TEST_F(PushDelivery, an_expired_login_gets_no_text_and_only_until_its_period_or_its_logout) {
+  const auto bot = body<api::Account>(call(world, nullptr, create_bot, "handle: 'shop'"));
+  const auto token = body<api::Token>(call(world, nullptr, create_token, "user: 'shop' scopes: ['embed', 'guests']"));
+  const Login shop = login_with(bot.id(), token.token());
+  for (const std::string ending : {"period", "logout", "suspension"}) {
+    SCOPED_TRACE(ending);
+    pushes.clear();
+    const std::string wanted = "external_id: '" + ending + "' expires_in_s: 20 push_after_expiry_s: 100";
+    const auto issued = body<api::EmbeddedLogin>(call(world, &shop, log_in_embedded, wanted));
+    const Login guest = login_with(issued.user(), issued.token());
+    ask(guest, send_message, "to: 'ana' text: 'hello'");
+    ask(guest, set_push, "endpoint: 'https://push.example/2' keys { p256dh: 'p' auth: 'a' }");
+    const auto notify = [&](Duration then) {
+      call(world, &ana, send_message, absl::StrCat("to: '", issued.handle(), "' text: 'secret'"));
+      world.run_for(then);
+    };
+    notify(seconds(30));
+    notify(seconds(30));
+    ASSERT_EQ(pushes.size(), 2U);
+    EXPECT_NE(pushes[0].DebugString().find("secret"), std::string::npos);
+    for (const char* hidden : {"secret", "\"ana\""}) EXPECT_EQ(pushes[1].DebugString().find(hidden), std::string::npos);
+    EXPECT_EQ(call(world, &guest, get_me, "").code, client::UNAUTHENTICATED);
+
+    if (ending == "period") world.run_for(seconds(70));
+    if (ending == "logout") ask(guest, log_out, "");
+    if (ending == "suspension") ask(shop, suspend_guest, "user: '" + issued.handle() + "'");
+    notify(seconds(30));
+    EXPECT_EQ(pushes.size(), 2U);
+  }
+}
+
 TEST_F(PushDelivery, a_conversation_whose_shard_is_down_waits_without_blocking_the_others) {
   const auto shard_with = [&](const Login& other) {
     return shard_of(ConversationId::direct(other.user, beto.user), world.shards());

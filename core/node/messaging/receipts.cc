@@ -18,6 +18,7 @@
 #include "core/node/service.h"
 #include "core/node/shards.h"
 #include "core/shard/gates.h"
+#include "core/shard/passive_members.h"
 #include "core/shard/receipts.h"
 
 namespace chasqui {
@@ -135,6 +136,20 @@ void Receipts::event_stored(Now now, Shard& shard, const ConversationId& convers
   for (const state::Member& member : group->members()) losses_.lost(now, UserId(member.user()), shard.id);
 }
 
+void Receipts::passive_changed(Now now, Shard& shard, const ConversationId& conversation, Outputs& out) {
+  const state::Group& group = *shard.machine.group(conversation);
+  const std::vector<UserId> members = shard::member_users(group);
+  // Each member has other counts, and a pending read would push the old flags later. The gateways then refresh.
+  if (shard::is_counted(group) || groups_being_read_.contains(conversation)) {
+    for (const UserId member : members) losses_.lost(now, member, shard.id);
+    return;
+  }
+  client::GroupReceipts receipts;
+  receipts.set_conversation(conversation.str());
+  for (const std::uint64_t user : shard::passive_users(group)) receipts.add_passive(user);
+  tell_group(now, shard.id, members, receipts, out);
+}
+
 void Receipts::tell(Now now, ShardId source, UserId to, const client::Receipt& receipt, Outputs& out) {
   const router::Route route = losses_.route(now, to, source);
   if (route.here) {
@@ -248,6 +263,7 @@ void Receipts::tell_senders(Now now, const fanout::GroupReceipts::Due& due, cons
   if (done.results.size() != 3) return;
   const auto group = parsed_or_empty<state::Group>(done, 0);
   const auto marks = parsed_or_empty<state::GroupMarks>(done, 1);
+  const std::vector<std::uint64_t> passive = shard::passive_users(group);
   std::size_t counted = 0;
   std::map<std::string, std::pair<client::GroupReceipts, std::vector<UserId>>> alike;
   const ShardId source = router_.of_conversation(due.group).shard;
@@ -283,6 +299,7 @@ void Receipts::tell_senders(Now now, const fanout::GroupReceipts::Due& due, cons
       }
     }
     if (told.members().empty() && told.counts().empty()) continue;
+    if (told.counts().empty()) told.mutable_passive()->Add(passive.begin(), passive.end());
     auto& [receipts, users] = alike[told.SerializeAsString()];
     receipts = std::move(told);
     users.push_back(sender);

@@ -57,6 +57,7 @@ class Receipts {
   void propose_due(Shard& shard, Now now, bool at_once, Outputs& out);  // what members have said they have
   void marks_moved(Now now, Shard& shard, const shard::MarksMoved& moved, Outputs& out);
   void event_stored(Now now, Shard& shard, const ConversationId& conversation, std::size_t audience);
+  void passive_changed(Now now, Shard& shard, const ConversationId& conversation, Outputs& out);
   void tell_due(Now now, Shard& shard, Outputs& out);  // of groups
   // Returns whether a pending read could still push watermarks that are older than those of `page`.
   [[nodiscard]] bool may_push_older(const client::MarksPage& page) const;

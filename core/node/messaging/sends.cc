@@ -43,6 +43,7 @@ void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out)
   entry.set_outbox_seq(send.outbox_seq());
   if (request->send_key) *entry.mutable_key() = *request->send_key;
   if (conversation->is_group()) entry.set_known_seq(send.known_seq());
+  entry.set_is_confined(request->confined_to && conversation->is_group());
   const Digest digest = blake2b_256(send.payload());
   entry.set_digest(std::string(view(digest)));
   absl::Status content = gateway::check_payload(send.payload(), node_.limits(), entry);

@@ -53,6 +53,10 @@ void describe_group(Service& node, Now now, Shard& shard, const RequestPtr& requ
         told.set_head(header->head());
         told.set_created_ms(group->created_ms());
         told.set_creator(group->creator());
+        told.set_external_id(group->external_id());
+        told.set_data(group->data());
+        // A confined guest can inherit a group, but cannot manage it, and must not learn of outsiders.
+        const bool manages = asker->role() >= client::ADMIN && !request->confined_to;
         const state::GroupPermissions& may = group->permissions();
         told.mutable_permissions()->set_send(static_cast<client::GroupRole>(may.send()));
         told.mutable_permissions()->set_edit(static_cast<client::GroupRole>(may.edit()));
@@ -70,10 +74,11 @@ void describe_group(Service& node, Now now, Shard& shard, const RequestPtr& requ
           line.set_muted_until_ms(member.muted_until_ms());
           line.set_delivered_seq(mark.delivered.value());
           line.set_read_seq(mark.read.value());
-          const bool shows_times = asker->role() >= client::ADMIN || user == request->user;
+          line.set_is_passive(member.is_passive());
+          const bool shows_times = manages || user == request->user;
           if (shows_times) *line.mutable_intervals() = shown(member.intervals());
         }
-        if (asker->role() >= client::ADMIN) {
+        if (manages) {
           *told.mutable_banned() = group->banned();
           *told.mutable_requests() = group->requests();
           *told.mutable_invited() = group->invited();

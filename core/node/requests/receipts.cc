@@ -5,6 +5,7 @@
 #include "core/base/keys.h"
 #include "core/node/requests/requests.h"
 #include "core/shard/gates.h"
+#include "core/shard/passive_members.h"
 #include "core/shard/receipts.h"
 
 namespace chasqui::requests {
@@ -62,6 +63,11 @@ void marks(Service& node, Now now, Shard& shard, const RequestPtr& request, Outp
         const shard::ToldMarks told = shard::told_of(shard::marks_of(marks, user), user, *reader);
         if (told.delivered) *page.add_receipts() = receipt_of(conversation, user, told);
       }
+      const std::vector<std::uint64_t> passive = shard::passive_users(group);
+      if (passive.empty()) continue;
+      client::PassiveMembers& listed = *page.add_passive();
+      listed.set_conversation(conversation.str());
+      listed.mutable_users()->Add(passive.begin(), passive.end());
     }
     node.respond(then, request->asker, std::move(frame), outputs);
   };

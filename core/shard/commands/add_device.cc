@@ -67,6 +67,8 @@ void record_origin(const ShardView& view, const log::AddDevice& command, state::
   if (command.has_embedded()) {
     *device.mutable_issuer() = command.embedded().issuer();
     device.set_expires_ms(view.time().ms + std::int64_t{command.embedded().lasts_s()} * 1'000);
+    if (view.level() >= levels::applications)
+      device.set_push_after_expiry_s(std::min(command.embedded().push_after_expiry_s(), push_after_expiry_s_max));
   } else if (command.linked_by() != 0) {
     device.mutable_issuer()->set_credential(state::Issuer::DEVICE);
     device.mutable_issuer()->set_device(command.linked_by());

@@ -65,6 +65,7 @@ enum class BehindGap : std::uint8_t {
   X(Transaction, transaction, Api, Apply)        \
   X(FinishWork, finish_work, Api, Skip)          \
   X(FlagLeaver, flag_leaver, Api, Skip)          \
+  X(FlagPassive, flag_passive, Api, Skip)        \
   X(ApplyRetention, apply_retention, Api, Skip)  \
   X(ChangeChat, change_chat, Leader, Apply)      \
   X(SetQuiet, set_quiet, Api, Apply)             \

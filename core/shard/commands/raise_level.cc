@@ -3,6 +3,7 @@
 #include "core/shard/commands/commands.h"
 #include "core/shard/group_work.h"
 #include "core/shard/leavers.h"
+#include "core/shard/passive_members.h"
 #include "core/shard/records.h"
 
 namespace chasqui::shard {
@@ -27,6 +28,9 @@ Effects raise_level(const ShardView& view, const log::RaiseLevel& command) {
   const bool lacks_flags = view.level() >= levels::accounts && view.level() < levels::organizations;
   if (lacks_flags && command.level() >= levels::organizations && view.shard() != map_shard_of(view.shards()))
     add_leaver_work(view, leaver_survey_key(view.shard()), effects);
+  const bool lacks_passive = view.level() >= levels::accounts && view.level() < levels::passive_members;
+  if (lacks_passive && command.level() >= levels::passive_members && view.shard() != map_shard_of(view.shards()))
+    add_passive_work(passive_survey_key(view.shard()), effects);
   return effects;
 }
 

@@ -48,6 +48,7 @@ class GrantList {
     }
     for (auto& [id, login] : account.logins) {
       if (!login.is_out && !has_expired(state_, login)) add_device(account, login);
+      if (!login.is_out && login.push) add_subscription(account, login);
     }
   }
 
@@ -75,7 +76,11 @@ class GrantList {
     if (login.kind() == api::Grant::TOKEN) shown.mutable_scopes()->Assign(login.scopes.begin(), login.scopes.end());
     if (expires_ms != 0) shown.set_expires_ms(expires_ms);
     if (login.is_link) shown.set_uses_left(1);
-    if (!login.push) return;
+  }
+
+  void add_subscription(Account& account, Login& login) {
+    const std::int64_t expires_ms = expiry_ms(state_, login) + login.push_after_expiry_ms;
+    if (expires_ms != 0 && expires_ms <= state_.now_ms) return;
     api::Grant& push = add(api::Grant::PUSH_SUBSCRIPTION, {{}, &account, nullptr, login.id});
     push.set_name("https://push.example");
     push.set_expires_ms(expires_ms != 0 ? expires_ms : login.subscribed_ms + 90 * day_ms);

@@ -68,9 +68,33 @@ void decline(Step& step, const ConversationId& id) {
   if (std::exchange(caller.chats[id].is_invitation, false)) caller.declined.insert(inviter_of(step.state, caller, id));
 }
 
+std::optional<ConversationId> external_group(Step& step, const std::string& external_id) {
+  for (const auto& [id, conversation] : step.state.conversations) {
+    if (conversation.external_id == external_id && id.is_group_of(step.caller_id()) &&
+        step.state.model.group(id)->size() > 0)
+      return id;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
+void http::find_group(Step& step, const api::FindGroupRequest& request, api::Group& expected) {
+  const std::optional<ConversationId> id = external_group(step, request.external_id());
+  step.stop_if(!id, client::NOT_FOUND);
+  api::ConversationRequest by_id;
+  by_id.set_conversation(id.value().hex());
+  get_group(step, by_id, expected);
+}
+
 void http::create_group(Step& step, const api::CreateGroupRequest& request, api::Accepted& expected) {
+  if (const auto id = request.has_external_id() ? external_group(step, request.external_id()) : std::nullopt) {
+    step.accept();
+    expected.set_conversation(id->str());
+    expected.set_seq(1);
+    expected.set_time_ms(step.state.model.event(*id, Seq(1))->time.ms);
+    return expected.set_is_replay(true);
+  }
   client::Payload payload;
   client::CreateGroup& create = *payload.mutable_change()->mutable_create();
   create.set_title(request.title());
@@ -79,7 +103,10 @@ void http::create_group(Step& step, const api::CreateGroupRequest& request, api:
   drop_if(*create.mutable_members(), [&](std::uint64_t user) { return UserId(user) == step.caller_id(); });
   check_quotas(step, {ConversationId::group(step.caller_id(), 0), step.caller_id(), payload});
   step.accept();
-  send_over_http(step, conversation_in(step, step.actual(expected).conversation()), payload, expected);
+  const ConversationId id = conversation_in(step, step.actual(expected).conversation());
+  send_over_http(step, id, payload, expected);
+  step.state.conversations[id].external_id = request.external_id();
+  step.state.conversations[id].data = request.data();
 }
 
 void http::get_group(Step& step, const api::ConversationRequest& request, api::Group& expected) {
@@ -89,7 +116,10 @@ void http::get_group(Step& step, const api::ConversationRequest& request, api::G
   describe_group_basics(step.state, id, expected);
   describe_permissions(group.permissions(), *expected.mutable_permissions());
   expected.mutable_permissions()->set_mention_everyone(static_cast<api::Role>(group.everyone_role()));
-  if (!group.is_admin(step.caller_id())) return;
+  const Conversation& conversation = step.state.conversations[id];
+  if (!conversation.external_id.empty()) expected.set_external_id(conversation.external_id);
+  if (!conversation.data.empty()) expected.set_data(conversation.data);
+  if (!group.is_admin(step.caller_id()) || is_confined(step.state, step.caller_id())) return;
   for (const auto& [hash, link] : group.grants().links()) describe_link(hash, link, *expected.add_links());
   for (const UserId user : group.join_requests()) expected.add_join_requests()->set_id(user.value());
   for (const UserId user : group.banned()) expected.add_banned()->set_id(user.value());
@@ -112,6 +142,11 @@ void frames::describe_group(Step& step, const client::ClientFrame& frame, client
   for (client::GroupMember& member : *description.mutable_members())
     member.set_muted_until_ms(member.muted_until_ms() / 1'000 * 1'000);
   require(group.difference(description).empty(), "the members differ from the model");
+  for (const client::GroupMember& member : description.members()) {
+    const Account& user = step.state.accounts.at(UserId(member.user()));
+    require(member.is_passive() == user.is_passive(), user.handle(), user.is_passive() ? " is not" : " is",
+            " flagged as passive");
+  }
   description.set_conversation(id.str());
   description.set_head(step.state.model.head(id).value());
   description.set_creator(step.state.model.event(id, Seq(1))->sender.value());
@@ -120,10 +155,14 @@ void frames::describe_group(Step& step, const client::ClientFrame& frame, client
 void http::edit_group(Step& step, const api::EditGroupRequest& request, api::Accepted& expected) {
   client::GroupChange change;
   client::EditGroup& edit = *change.mutable_edit();
-  step.refuse_if(!request.has_title() && !request.has_description(), client::INVALID_ARGUMENT);
+  step.refuse_if(!request.has_title() && !request.has_description() && !request.has_data(), client::INVALID_ARGUMENT);
   if (request.has_description()) edit.set_description(request.description());
   if (request.has_title()) edit.set_title(request.title());
-  send_change(step, request.conversation(), change, expected);
+  client::Payload payload;
+  *payload.mutable_change() = change;
+  const ConversationId id = step.group(request.conversation());
+  send_over_http(step, id, payload, expected, request.has_data());
+  if (request.has_data()) step.state.conversations[id].data = request.data();
 }
 
 void http::delete_group(Step& step, const api::ConversationRequest& request, api::Accepted& expected) {

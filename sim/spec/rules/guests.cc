@@ -1,7 +1,9 @@
 // The rules for applications and their guests (docs/using/embedded_chat.md).
 #include <algorithm>
 #include <string>
+#include <tuple>
 
+#include "absl/strings/escaping.h"
 #include "sim/spec/accounts.h"
 #include "sim/spec/rules/rules.h"
 
@@ -25,7 +27,30 @@ void respect_administrators_suspension(Step& step, const Account& guest) {
                  Reason::SUSPENDED);
 }
 
+Account& add_guest(Step& step, const std::string& external_id, std::uint64_t id, const std::string& handle) {
+  Account& user = add_account(step.state, id, handle);
+  user.shown.mutable_application()->set_id(step.caller_id().value());
+  user.external_id = external_id;
+  step.log_access("account.register", user, "embedded");
+  return user;
+}
+
 }  // namespace
+
+void http::save_guest(Step& step, const api::SaveGuestRequest& request, api::Account& expected) {
+  const std::string name = step.display_name(request.name());
+  std::string picture;
+  const bool is_image =
+      absl::Base64Unescape(request.picture(), &picture) && (picture.empty() || picture.starts_with("\x89PNG"));
+  step.refuse_if(!is_image, client::INVALID_ARGUMENT);
+  step.accept();
+  Account* user = guest_with_id(step, request.external_id());
+  const api::Account& actual = step.actual(expected);
+  if (user == nullptr) user = &add_guest(step, request.external_id(), actual.id(), actual.handle());
+  if (request.has_name()) set_name(*user, name);
+  if (request.has_picture()) user->picture = picture;
+  describe_account(*user, expected);
+}
 
 void http::log_in_embedded(Step& step, const api::EmbeddedLoginRequest& request, api::EmbeddedLogin& expected) {
   State& state = step.state;
@@ -34,20 +59,19 @@ void http::log_in_embedded(Step& step, const api::EmbeddedLoginRequest& request,
   step.refuse_if(user != nullptr && !user->is_active(), client::PERMISSION_DENIED, Reason::SUSPENDED);
   step.accept();
   const api::EmbeddedLogin& actual = step.actual(expected);
-  if (user == nullptr) {
-    user = &add_account(state, actual.user(), actual.handle());
-    user->shown.mutable_application()->set_id(step.caller_id().value());
-    user->external_id = request.external_id();
-    step.log_access("account.register", *user, "embedded");
-  }
+  if (user == nullptr) user = &add_guest(step, request.external_id(), actual.user(), actual.handle());
   if (request.has_name()) set_name(*user, name);
   if (const std::vector<Login*> logins = user->current_logins(); logins.size() == 10)
     std::ranges::min(logins, {}, [&](const Login* one) {
-      return std::pair(one->expires_ms > state.now_ms, one->is_connected);
+      const bool is_valid = one->expires_ms > state.now_ms;
+      const bool keeps_pushes =
+          one->push && one->push_after_expiry_ms > 0 && one->expires_ms + one->push_after_expiry_ms > state.now_ms;
+      return std::tuple(is_valid && one->is_connected, keeps_pushes, is_valid);
     })->is_out = true;
   Login& login = add_login(state, *user, step.caller().handle(), "", {});
   login.issuer = issuer_of(step);
   login.expires_ms = state.now_ms + std::int64_t{1'000} * request.expires_in_s();
+  login.push_after_expiry_ms = std::int64_t{1'000} * request.push_after_expiry_s();
   step.log_access("login.embedded", *user);
   expected.set_user(user->id.value());
   expected.set_handle(user->handle());

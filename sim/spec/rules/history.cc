@@ -57,6 +57,7 @@ client::ReceiptsOf receipts(Step& step, const ConversationId& id, Seq seq) {
     client::MemberReceipt& member = *all.add_members();
     member.set_user(user.value());
     member.set_delivered(marks.delivered >= seq);
+    member.set_is_passive(id.is_group() && step.state.accounts.at(user).is_passive());
     member.set_read(marks.read >= seq);
   }
   return all;
@@ -160,6 +161,7 @@ void http::get_receipts(Step& step, const api::MessageRequest& request, api::Rec
     receipt.mutable_user()->set_id(member.user());
     receipt.set_is_delivered(member.delivered());
     receipt.set_is_read(member.read());
+    if (member.is_passive()) receipt.set_is_passive(true);
   }
 }
 
@@ -175,8 +177,11 @@ void frames::marks(Step& step, const client::ClientFrame& frame, client::ServerF
   step.accept();
   client::MarksPage& page = *expected.mutable_marks();
   for (const ConversationId& id : ids) {
+    client::PassiveMembers passive;
+    passive.set_conversation(id.str());
     for (const auto& [user, account] : step.state.accounts) {
       if (!is_member(step.state, id, user) || !is_member(step.state, id, step.caller_id())) continue;
+      if (id.is_group() && account.is_passive()) passive.add_users(user.value());
       const Model::Marks marks = visible_marks(step.state, id, user, step.caller());
       if (!marks.delivered) continue;
       client::Receipt& receipt = *page.add_receipts();
@@ -185,6 +190,7 @@ void frames::marks(Step& step, const client::ClientFrame& frame, client::ServerF
       receipt.set_delivered_seq(marks.delivered.value());
       receipt.set_read_seq(marks.read.value());
     }
+    if (!passive.users().empty()) *page.add_passive() = passive;
   }
   drop_if(*step.actual(expected).mutable_marks()->mutable_receipts(),
           [](const client::Receipt& one) { return one.delivered_seq() == 0; });

@@ -355,7 +355,9 @@ export interface components {
     Group: {
       banned: components['schemas']['User'][];
       created_ms: number;
+      data?: string;
       description: string;
+      external_id?: string;
       id: string;
       invitations: components['schemas']['GroupInvitation'][];
       join_requests: components['schemas']['User'][];
@@ -624,6 +626,7 @@ export interface components {
     Receipt: {
       delivered_ms?: number;
       is_delivered: boolean;
+      is_passive?: boolean;
       is_read: boolean;
       read_ms?: number;
       user: components['schemas']['User'];
