@@ -62,6 +62,8 @@ std::optional<HttpResponse> answer_web_file(std::span<const WebFile> files, std:
   response.policy = std::string(file->policy);
   response.caching = file->is_lasting ? "public, max-age=31536000, immutable" : "no-cache";
   response.fields = {{"ETag", tag}, {"Vary", "Accept-Encoding"}, {"Cross-Origin-Opener-Policy", "same-origin"}};
+  response.allows_embedding = file->is_shared;
+  if (file->is_shared) response.fields.emplace_back("Access-Control-Allow-Origin", "*");
   if (names_tag(known, tag)) {
     response.status = 304;
     response.lasting_body = {};

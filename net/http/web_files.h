@@ -23,6 +23,7 @@ struct WebFile {
   std::string_view plain;
   std::string_view gzip;  // empty: it gains nothing
   std::string_view brotli;
+  bool is_shared = false;  // Pages of any origin may load it.
 };
 
 // Those of this program; none if it was built without (CHASQUI_WEB). They live as long as it does.

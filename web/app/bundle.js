@@ -10,6 +10,7 @@ import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 
 import { build, transformSync } from 'esbuild';
 
+import { bundleElement, usual } from './bundle_element.js';
 import { describe } from './describe.js';
 import { adaptEmojiPicker, emojiData, emojiPolicy } from './emoji.js';
 
@@ -33,17 +34,11 @@ const emojiFiles = languages.map(([code]) => {
   return { code, path: `/emoji-${code}-${tagOf(bytes)}.json`, type: 'application/json', bytes, lasts: true };
 });
 
-const usual = {
-  absWorkingDir: join(here, '..'),
-  bundle: true,
-  write: false,
-  minify: true,
-  target: 'es2022',
-  legalComments: 'none',
-  charset: 'utf8',
-  logLevel: 'warning',
-  jsx: 'automatic',
-  jsxImportSource: 'preact',
+const alias = {
+  '@chasqui/client': join(here, '../sdk/src/index.ts'),
+  '#platform': join(here, '../sdk/src/platform_web.ts'),
+  '#inline_core': join(here, '../sdk/src/inline_core.ts'),
+  '#described': join(here, 'src/described.ts'),
 };
 const bundled = await build({
   ...usual,
@@ -56,11 +51,7 @@ const bundled = await build({
   metafile: true,
   entryNames: '[name]-[hash]',
   chunkNames: '[name]-[hash]',
-  alias: {
-    '@chasqui/client': join(here, '../sdk/src/index.ts'),
-    '#platform': join(here, '../sdk/src/platform_web.ts'),
-    '#described': join(here, 'src/described.ts'),
-  },
+  alias,
   plugins: [describe, adaptEmojiPicker],
   define: {
     CORE: JSON.stringify(corePlace),
@@ -140,7 +131,7 @@ const javascript = 'text/javascript; charset=utf-8';
 const files = [
   { path: '/', ...page(boot, [baseStyle, laterStyle], [emojiPolicy]) },
   { path: laterStylePath, type: 'text/css; charset=utf-8', bytes: Buffer.from(laterStyle), lasts: true },
-  { path: corePlace, type: 'application/wasm', bytes: core, lasts: true },
+  { path: corePlace, type: 'application/wasm', bytes: core, lasts: true, isShared: true },
   ...scripts.map(({ path, contents }) => ({ path, type: javascript, bytes: Buffer.from(contents), lasts: true })),
   { path: '/icon.svg', type: 'image/svg+xml', bytes: read('icon.svg') },
   ...readdirSync(join(here, 'icons')).map((name) => ({
@@ -170,6 +161,12 @@ files.push(...emojiFiles);
 // The same holds for the code highlighter, when the first block with a language is displayed.
 files.push({ path: highlighterPath, type: javascript, bytes: highlighter, lasts: true });
 
+// Other sites load these and the core. The other languages, and what only files need, come on first use.
+const embedBanner = `const ORIGIN=new URL(import.meta.url).origin,CORE=ORIGIN+${JSON.stringify(corePlace)};`;
+const embedNames = { outdir: '/', splitting: true, entryNames: 'embed', chunkNames: 'embed-[hash]' };
+for (const { path, contents } of await bundleElement(embedBanner, { alias, plugins: [describe], ...embedNames }))
+  files.push({ path, type: javascript, bytes: Buffer.from(contents), lasts: path !== '/embed.js', isShared: true });
+
 // The admin console is added after the service worker's list, so the chat never downloads it. It is a single file,
 // which also loads behind a proxy while the nodes run different versions.
 const admin = await build({ ...usual, entryPoints: [join(here, 'src/admin/main.tsx')], outdir: '/' });
@@ -195,11 +192,11 @@ const literal = (bytes) => {
   }
   return `{${lines.join('\n')}, ${bytes.length}}`;
 };
-const rows = files.map(({ path, type, policy = nothing, bytes, lasts = false }) => {
+const rows = files.map(({ path, type, policy = nothing, bytes, lasts = false, isShared = false }) => {
   const smaller = (made) => (made.length < bytes.length ? made : Buffer.alloc(0));
   const forms = [bytes, smaller(gzipSync(bytes, { level: 9 })), smaller(brotli(bytes))];
   const fields = [path, type, tagOf(bytes), policy].map((text) => JSON.stringify(text));
-  return `    {${fields.join(', ')}, ${lasts}, ${forms.map(literal).join(', ')}},`;
+  return `    {${fields.join(', ')}, ${lasts}, ${forms.map(literal).join(', ')}, ${isShared}},`;
 });
 const code = `// Written by web/app/bundle.js.
 #include <array>

@@ -6,6 +6,7 @@
 //   return   until a device that was away shows what is new in 10 of its 5,000 conversations
 //   old      the first login of an account with 300 chats, and 50,000 or 500,000 messages (old_account.ts)
 //   photos   what a phone transfers for a chat and a gallery of photos (photos.ts)
+//   guest    a confined guest's lookup with 50 and with 500 chats (guest_lookup.ts)
 //   call     from answering a call to the first audio, against a bare pair of peer connections
 //
 // Prints what it found beside what must hold, and ends with 1 if something does not.
@@ -18,6 +19,7 @@ import { directId } from '../../sdk/src/base/bytes.js';
 import { password, Server } from '../../sdk/tests/server.js';
 import { firstVisit, laptop, openBrowser, Visitor, type FirstVisit } from '../tests/people.js';
 import { measureCall } from './call.js';
+import { measureGuestLookup } from './guest_lookup.js';
 import { measureOldAccount } from './old_account.js';
 import { measurePhotos } from './photos.js';
 import { Writer } from './writer.js';
@@ -352,6 +354,12 @@ async function reportPhotos(browser: Browser, server: Server): Promise<void> {
   say('scrolling through a gallery of 240 photos', megabytes(galleryBytes), 'under 15 MB', galleryBytes < 15e6);
 }
 
+async function reportGuestLookups(server: Server): Promise<void> {
+  const [few, many] = [await measureGuestLookup(server, 50), await measureGuestLookup(server, 500)];
+  say("a guest's lookup with 50 chats", `${few.toFixed(2)} ms`);
+  say('the same with 500 chats', `${many.toFixed(2)} ms`, 'at most twice that', many <= 2 * few);
+}
+
 async function main(): Promise<void> {
   console.log(`${String(cpus().length)} x ${cpus()[0]?.model ?? '?'}, load ${loadavg()[0]?.toFixed(1) ?? '?'}`);
   const server = await Server.start({ 'limits.profile': 'bench' });
@@ -361,6 +369,7 @@ async function main(): Promise<void> {
     if (isWanted('scroll') || isWanted('read')) await measureConversation(browser, server);
     if (isWanted('scroll') || isWanted('return')) await measureList(browser, server);
     if (isWanted('photos')) await reportPhotos(browser, server);
+    if (isWanted('guest')) await reportGuestLookups(server);
   } finally {
     await browser.close();
     await server.stop();

@@ -24,6 +24,7 @@ class Forgetful implements Store {
   readonly sizeBytes = 0;
   #login: Login | undefined;
 
+  reopen = (): Promise<Store> => Promise.resolve(this);
   append = (): Promise<void> => Promise.resolve();
   replace = (): Promise<void> => Promise.resolve();
   login = (): Promise<Login | undefined> => Promise.resolve(this.#login);

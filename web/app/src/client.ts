@@ -1,7 +1,7 @@
 // @chasqui/client, which loads the client core: both are on their way already (boot.js).
 type Client = typeof import('@chasqui/client');
 
-declare const CORE: string; // by bundle.js: where the client core is
+declare const CORE: string; // by bundle.js: where the client core is; empty: the SDK finds it
 
 let loading: Promise<Client> | undefined;
 
@@ -14,6 +14,6 @@ export function loadClient(): Promise<Client> {
 }
 async function load(): Promise<Client> {
   const client = await import('@chasqui/client');
-  client.useCore(CORE);
+  if (CORE) client.useCore(CORE);
   return client;
 }

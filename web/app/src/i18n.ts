@@ -14,10 +14,9 @@ export const language = signal('en');
 export const region = signal('en'); // "en-GB": how times and numbers are written
 export const languages = LANGUAGES;
 
-// `code`: from now on. Without it: what was chosen before, or the first of the browser's languages that there is.
-export async function speak(code?: string): Promise<void> {
-  if (code !== undefined) localStorage.setItem(memory, code);
-  const wanted = [localStorage.getItem(memory) ?? '', ...navigator.languages].map((one) => one.split('-')[0] ?? '');
+// Switches to the first of these language tags that there are texts for, and returns its code. It changes no page.
+export async function switchLanguage(tags: readonly string[]): Promise<string> {
+  const wanted = tags.map((one) => one.split('-')[0] ?? '');
   const found = wanted.find((one) => languages.some(([code]) => code === one)) ?? 'en';
   if (found !== 'en') {
     const module = (await import(`./lang/${found}.ts`).catch(() => ({}))) as Record<string, Texts | undefined>;
@@ -27,6 +26,13 @@ export async function speak(code?: string): Promise<void> {
   }
   language.value = found;
   region.value = navigator.languages.find((one) => one.startsWith(found)) ?? found;
+  return found;
+}
+
+// `code`: from now on. Without it: what was chosen before, or the first of the browser's languages that there is.
+export async function speak(code?: string): Promise<void> {
+  if (code !== undefined) localStorage.setItem(memory, code);
+  const found = await switchLanguage([localStorage.getItem(memory) ?? '', ...navigator.languages]);
   document.documentElement.lang = found;
   document.documentElement.dir = texts.value.direction;
 }

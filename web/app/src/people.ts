@@ -1,26 +1,15 @@
 // The names of people and conversations. A label can be a private nickname, so never put one into anything that is
 // sent or copied: use publicNameOf() there.
 import type { Conversation, Group, Person } from '@chasqui/client';
-import { computed } from '@preact/signals';
 
-import { circle, groupsOf, membersOf } from './contacts/circle.js';
-import { isNamed, labelsAmong } from './contacts/label.js';
-import { labelText, type Label } from './contacts/label_text.js';
+import { groupsOf, membersOf } from './contacts/circle.js';
+import { isNamed } from './contacts/label.js';
+import { labelText } from './contacts/label_text.js';
+import { labelOf, nameOf } from './contacts/labels.js';
 import { texts } from './i18n.js';
 
-// The sender of the server's changes to a group. No account can have this handle.
-const serverHandle = 'server-admin';
+export { labelOf, nameOf };
 
-const labels = computed(() => labelsAmong(circle.value));
-
-// Also renders the calling view again when the labels change.
-export function labelOf(person: Person): Label {
-  return person.handle === serverHandle ? { name: texts.value.serverAdministration } : labels.value(person);
-}
-// The label as plain text. Where it could be cut off, use <Name> or <Title> in views/avatar.tsx.
-export function nameOf(person: Person): string {
-  return labelText(labelOf(person));
-}
 // Always includes the username. Use it in a question about trusting, promoting or excluding the person.
 export function fullNameOf(person: Person): string {
   const { name } = labelOf(person);

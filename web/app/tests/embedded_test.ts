@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 
 import type { Group } from '@chasqui/client';
-import type { Page } from 'playwright-core';
+import type { Locator, Page } from 'playwright-core';
 
 import { freePort } from '../../../tests/harness/node/free_port.mjs';
 import { end, run, start } from '../../../tests/harness/node/processes.mjs';
@@ -32,15 +32,19 @@ after(async () => {
   await server.stop();
 });
 
-const shows = (page: Page, text: string): Promise<void> => page.getByRole('listitem').getByText(text).waitFor();
+const shows = (page: Page, text: string): Promise<void> =>
+  page.locator('.bubble .text').getByText(text, { exact: true }).waitFor();
+const hasTick = (page: Page, text: string, state: string): Promise<void> =>
+  page.locator('.bubble', { hasText: text }).locator(`.tick.is-${state}`).waitFor();
+const field = (page: Page): Locator => page.getByRole('textbox', { name: 'Message' });
 
-async function chat(page: Page, question: string): Promise<void> {
+async function chat(page: Page, question: string, into = field(page)): Promise<void> {
   const received = agent.once('message', ({ text }) => text === question);
-  await page.getByLabel('Message').fill(question);
+  await into.fill(question);
   await page.keyboard.press('Enter');
   (await received).conversation.send(`About ${question}`);
-  await shows(page, `You: ${question}`);
-  await shows(page, `agent: About ${question}`);
+  await shows(page, `${question}`);
+  await shows(page, `About ${question}`);
 }
 
 test('the_backend_explains_that_it_needs_one_url', async () => {
@@ -58,13 +62,13 @@ test('a_visit_without_a_message_creates_no_account', async () => {
 test('a_customer_chats_with_support_in_two_tabs_and_after_a_reload', async () => {
   const [first, second] = [await context.newPage(), await context.newPage()];
   await first.goto(shopUrl);
-  await chat(first, 'my order');
+  await chat(first, 'my order', first.getByLabel('Your question'));
   await second.goto(shopUrl);
   await chat(second, 'my invoice');
-  await shows(first, 'agent: About my invoice');
+  await shows(first, 'About my invoice');
   await second.close();
   await first.reload();
-  await shows(first, 'agent: About my order');
+  await shows(first, 'About my order');
   await chat(first, 'my refund');
   assert.equal(agent.conversations.length, 1);
   await first.close();
@@ -80,9 +84,9 @@ test('a_reply_is_delivered_to_a_hidden_page_and_read_on_a_visible_one', async ()
   await page.goto(shopUrl);
   await setHidden(true);
   const group = agent.conversations[0] as Group;
-  assert.equal((await group.info()).members.find(({ role }) => role === 'owner')?.person.handle, 'agent');
+  assert.equal((await group.info()).members.find(({ role }) => role === 'owner')?.person.handle, 'shop');
   const reply = group.send('It ships today');
-  await shows(page, 'agent: It ships today');
+  await shows(page, 'It ships today');
   const later = group.send('Anything else?');
   await until(() => later.state === 'delivered');
   assert.equal(reply.state, 'delivered');
@@ -94,43 +98,46 @@ test('a_reply_is_delivered_to_a_hidden_page_and_read_on_a_visible_one', async ()
 test('a_message_stays_visible_while_the_server_is_down', async () => {
   const page = await context.newPage();
   await page.goto(shopUrl);
-  await shows(page, 'agent: About my refund');
+  await shows(page, 'About my refund');
   await server.kill();
-  await page.getByLabel('Message').fill('anyone?');
+  await field(page).fill('anyone?');
   await page.keyboard.press('Enter');
-  await shows(page, 'Sending: anyone?');
+  await hasTick(page, 'anyone?', 'sending');
   await server.start();
-  await shows(page, 'You: anyone?');
+  await hasTick(page, 'anyone?', 'delivered');
   await page.close();
 });
 
 test('the_page_shows_why_the_chat_has_ended', async () => {
   const page = await browser.newPage();
   await page.goto(shopUrl);
-  const [{ from }] = await Promise.all([agent.once('message', ({ text }) => text === 'spam'), chat(page, 'spam')]);
+  const [{ from }] = await Promise.all([
+    agent.once('message', ({ text }) => text === 'spam'),
+    chat(page, 'spam', page.getByLabel('Your question')),
+  ]);
   await server.admin('POST', `/v1/admin/users/${from.handle}/suspend`, {});
-  await page.getByRole('alert').getByText('you were logged out').waitFor();
-  assert.deepEqual(await page.evaluate(() => indexedDB.databases()), []);
+  await page.getByText('Log in to use the chat.').waitFor();
+  await until(async () => (await page.evaluate(() => indexedDB.databases())).length === 0);
   await page.reload();
-  await page.getByRole('alert').getByText('your account is suspended').waitFor();
+  await page.getByText('Your account is suspended.').waitFor();
   await page.close();
 });
 
 test('a_renewal_survives_failures_and_does_not_interrupt_typing', async () => {
   await agent.close();
-  await server.configure({ 'accounts.max_login_age_s': 3 });
+  await server.configure({ 'accounts.max_login_age_s': 15 });
   const page = await context.newPage();
   await page.goto(shopUrl);
-  await shows(page, 'agent: About my refund');
-  await page.getByLabel('Message').pressSequentially('still ');
+  await shows(page, 'About my refund');
+  await field(page).pressSequentially('still ');
   await page.route(/chat-login/, (route) => route.fulfill({ status: 502 }));
   await page.route(/chat-login/, (route) => route.abort(), { times: 1 });
-  await page.getByRole('alert').getByText('Trying again: the login failed with status 502').waitFor();
+  await page.getByText('No connection').waitFor();
   await page.keyboard.type('here\nand ');
-  await shows(page, 'Waiting: still here');
+  await hasTick(page, 'still here', 'sending');
   await page.unrouteAll();
-  await shows(page, 'You: still here');
+  await hasTick(page, 'still here', 'accepted');
   await page.keyboard.type('typing');
-  assert.equal(await page.getByLabel('Message').inputValue(), 'and typing');
-  assert.equal(await page.getByRole('alert').textContent(), '');
+  assert.equal(await field(page).inputValue(), 'and typing');
+  assert.equal(await page.getByRole('alert').count(), 0);
 });

@@ -3,43 +3,29 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { createRequire } from 'node:module';
-
-import { buildSync } from 'esbuild';
 
 const { CHASQUI_SERVER: server, CHASQUI_TOKEN: token, SUPPORT_AGENT: agent, PORT: port = 3000 } = process.env;
 if (!/^https?:\/\/[^,\s]+$/.test(server) || !token || !agent) {
   console.error('Set CHASQUI_SERVER to one URL (of a node or a load balancer), CHASQUI_TOKEN and SUPPORT_AGENT.');
   process.exit(2);
 }
-const { resolve } = createRequire(import.meta.url);
-const script = buildSync({ entryPoints: [resolve('./support_page.js')], bundle: true, format: 'esm', write: false });
 const html = `<!doctype html><html lang="en"><meta charset="utf-8"><title>Support</title>
-  <meta name="viewport" content="width=device-width"><ul aria-live="polite"></ul><p role="alert"></p>
-  <form><input aria-label="Message" required disabled></form><script type="module" src="/page.js"></script>`;
+  <meta name="viewport" content="width=device-width">
+  <main style="max-width: 30rem; margin: auto; font-family: system-ui"><h1>How can we help?</h1>
+    <form><input name="question" aria-label="Your question" required> <button>Ask</button></form>
+    <chasqui-chat hidden></chasqui-chat></main>
+  <script type="module" src="/page.js"></script><script type="module" src="${server}/embed.js"></script>`;
 const files = new Map([
   ['/', ['text/html', html]],
-  ['/page.js', ['text/javascript', script.outputFiles[0].text]],
-  ['/chasqui.wasm', ['application/wasm', readFileSync(resolve('@chasqui/client/chasqui.wasm'))]],
+  ['/page.js', ['text/javascript', readFileSync(new URL('support_page.js', import.meta.url))]],
 ]);
 const customers = new Map(); // by session cookie; use your own login and database instead
 
-async function call(method, path, body, headers = {}) {
-  headers.Authorization = `Bearer ${token}`;
+async function call(method, path, body) {
+  const headers = { Authorization: `Bearer ${token}` };
   const response = await fetch(server + path, { method, headers, body: JSON.stringify(body) });
   if (!response.ok) throw new Error(`${path} failed`, { cause: await response.json() });
   return response.json();
-}
-
-// The keys make it safe to repeat this after a failure.
-async function createChat(id, guest) {
-  const group = { title: `Support ${id.slice(0, 4)}`, members: [guest, agent] };
-  const { conversation, invited } = await call('POST', '/v1/groups', group, { 'Idempotency-Key': id });
-  // Ticks wait for every member, and this bot reads nothing. When it leaves, the agent becomes the owner.
-  const membership = `/v1/groups/${conversation}/members/${bot.handle}`;
-  if (invited?.length) console.warn(`${agent} was only invited: let the bot add this user to groups`);
-  else await call('DELETE', membership, undefined, { 'Idempotency-Key': `${id}-leave` });
-  return conversation;
 }
 
 async function logIn(request, response, mayStart) {
@@ -47,13 +33,16 @@ async function logIn(request, response, mayStart) {
   if (!customers.has(session)) {
     if (!mayStart) return response.writeHead(204).end();
     session = randomUUID();
-    customers.set(session, { id: randomUUID() });
+    customers.set(session, randomUUID());
     response.setHeader('Set-Cookie', `shop_session=${session}; HttpOnly; SameSite=Strict`);
   }
-  const customer = customers.get(session);
-  const login = await call('POST', '/v1/embedded/logins', { external_id: customer.id, name: 'Customer' });
-  customer.conversation ??= await createChat(customer.id, login.handle);
-  response.end(JSON.stringify({ server, user: login.user, token: login.token, conversation: customer.conversation }));
+  const id = customers.get(session);
+  const login = await call('POST', '/v1/embedded/logins', { external_id: id, name: 'Customer' });
+  // With an external ID, a repeated request returns the same group.
+  const group = { external_id: id, title: `Support ${id.slice(0, 4)}`, members: [login.handle, agent] };
+  const { conversation, invited } = await call('POST', '/v1/groups', group);
+  if (invited?.length) console.warn(`${agent} was only invited: let the bot add this user to groups`);
+  response.end(JSON.stringify({ token: login.token, conversation }));
 }
 
 const bot = await call('GET', '/v1/me');

@@ -25,7 +25,9 @@ import { Conversation } from './chat/conversation.js';
 import type { Draft } from './chat/conversation_host.js';
 import { Core } from './device/core.js';
 import { Device } from './device/device.js';
-import { EmbeddedLogin, type EmbeddedLoginOptions } from './identity/embedded.js';
+import { EmbeddedLogin, fetchToken, type EmbeddedLoginOptions, type TokenProvider } from './identity/embedded.js';
+import { RenewingDevice, type OpenDevice } from './identity/renewing_device.js';
+import { endOtherSubscribers } from './identity/subscribers.js';
 import { Emitter } from './base/emitter.js';
 import { asError, ChasquiError, closedError, listenerError, totpSetupError } from './base/error.js';
 import { exportLines, type ExportOptions } from './accounts/export.js';
@@ -136,7 +138,7 @@ export class Account extends Emitter<AccountEvents> {
     conversation: (id) => this.#conversation(id),
     onRinging: (call) => void this.#onRinging(call),
   });
-  readonly deviceNumber: number; // internal: as of open()
+  deviceNumber: number; // internal: as of open(), or of the last takeover or renewal
   readonly restores = new RestoreLog(); // internal
   readonly #rewinder: Rewinder = new Rewinder(this, {
     chats: this.#chats,
@@ -226,8 +228,9 @@ export class Account extends Emitter<AccountEvents> {
     }
   }
   /**
-   * Logs in with a token from your application's backend. It replaces that user's previous login in the store, or
-   * shares the login of a tab that has the store open.
+   * Logs in with a token from your application's backend, or with a function that fetches tokens. It replaces that
+   * user's previous login in the store, or shares the login of a tab that has the store open. It ends the push
+   * notifications of the application's other guests in this browser.
    *
    * The requests and messages of a confined application's guest can fail with these codes:
    * - `PERMISSION_DENIED`: A confined guest cannot do this. A refused message has the `reason` `CONFINED`, unless the
@@ -238,10 +241,25 @@ export class Account extends Emitter<AccountEvents> {
    *   sent.
    */
   static async loginEmbedded(options: EmbeddedLoginOptions): Promise<Account> {
-    const login = new EmbeddedLogin(options);
-    const account = await Account.#open(options, (store) => login.saveTo(store), { mayJoin: true });
+    const { server, token: source, skipHistory } = options;
+    const provider = typeof source === 'string' ? undefined : source;
+    const token = typeof source === 'string' ? source : await fetchToken(source);
+    if (token === undefined)
+      throw new ChasquiError('UNAUTHENTICATED', 'the token provider has no token: log in to the application first');
+    const login = new EmbeddedLogin(server, token);
+    const prepare = (store: Store): Promise<void> => login.saveTo(store, { skipHistory, isRenewed: Boolean(provider) });
+    const store = options.store ?? `chasqui-guest-${login.user}`;
+    let account = await Account.#open({ ...options, store }, prepare, { mayJoin: true, provider });
+    // The tab that holds the store has no login any more, and may never close its account.
+    if (account.ended?.cause === 'expired') {
+      account.#isEndObserved = true;
+      await account.close({ timeoutMs: 0 });
+      account = await Account.#open({ ...options, store, takesOver: true }, prepare, { mayJoin: true, provider });
+    }
     try {
-      login.yieldTo(await account.ask('overview'));
+      const overview = await account.ask('overview');
+      login.yieldTo(overview);
+      await endOtherSubscribers(overview);
       return account;
     } catch (error) {
       await account.close({ timeoutMs: 0 });
@@ -264,13 +282,22 @@ export class Account extends Emitter<AccountEvents> {
   }
 
   static async #open(
-    options: StoreOptions,
+    options: StoreOptions & { takesOver?: boolean },
     prepare?: (store: Store) => Promise<void>,
-    { mayJoin = false } = {},
+    { mayJoin = false, provider }: { mayJoin?: boolean; provider?: TokenProvider } = {},
   ): Promise<Account> {
     const name = options.store;
     const module = platform.module();
     module.catch(() => undefined); // whoever waits for it hears of it
+    const openDevice: OpenDevice = async (store, staysOffline) => {
+      const login = await store.login();
+      if (!login)
+        throw new ChasquiError(
+          'NOT_FOUND',
+          `no account is logged in to store "${name}": call Account.register() or Account.login() first`,
+        );
+      return Device.open(await Core.load(await module), platform, store, login, { ...options, staysOffline });
+    };
     const hold = async (store: Store): Promise<Holder> => {
       if (options.recentFirst && !store.archive)
         throw new ChasquiError(
@@ -279,13 +306,8 @@ export class Account extends Emitter<AccountEvents> {
         );
       await prepare?.(store);
       prepare = undefined; // A tab that takes the store back later must not log in again.
-      const login = await store.login();
-      if (!login)
-        throw new ChasquiError(
-          'NOT_FOUND',
-          `no account is logged in to store "${name}": call Account.register() or Account.login() first`,
-        );
-      return Device.open(await Core.load(await module), platform, store, login, options);
+      const device = await openDevice(store, false);
+      return provider ? new RenewingDevice(store, device, openDevice, provider) : device;
     };
     const holder = await platform.join(options, hold, prepare !== undefined && !mayJoin);
     prepare = undefined; // Nor must a tab that has joined another.
@@ -658,14 +680,21 @@ export class Account extends Emitter<AccountEvents> {
   #hasUnsavedSettings(): boolean {
     return this.#chats.hasUnconfirmed || this.pending.some(({ action }) => action === 'setSetting');
   }
-  /** Logs this device out and deletes its store. */
+  /**
+   * Logs this device out and deletes its store. An ordinary account waits for a connection. A guest waits for at most
+   * ten seconds. The store is then deleted all the same, and the call fails with `UNAVAILABLE`.
+   */
   async logOut(): Promise<void> {
     await this.#calls.hangUp();
     await this.#outbox.flush(flushMs, () => this.#hasUnsavedSettings());
     this.#isEndObserved = true;
-    await this.ask('logOut');
-    await this.close();
+    const logout = this.ask('logOut');
+    await logout.catch((error: unknown) => {
+      if (asError(error).code !== 'UNAVAILABLE' || !this.me.isGuest) throw error;
+    });
+    await this.close({ timeoutMs: 0 });
     await platform.forget(this.#store);
+    await logout;
   }
 
   toJSON(): object {
@@ -819,6 +848,8 @@ export class Account extends Emitter<AccountEvents> {
       case 'counts':
         this.#conversation(news.conversation).receipts.onCounts(news.seq, news.delivered, news.read, news.of);
         return;
+      case 'passive':
+        return this.#conversation(news.conversation).receipts.setPassive(news.users);
       case 'unread': {
         const conversation = this.#conversation(news.conversation);
         conversation.update({ unread: news.unread, mentions: news.mentions });
@@ -963,6 +994,7 @@ export class Account extends Emitter<AccountEvents> {
       () => undefined,
     ); // An older tab has none.
     const state = await overview;
+    this.deviceNumber = state.device;
     this.#actions.replaceRefusals(state.refusals ?? []);
     this.#hear({ kind: 'connection', ...connectionOf(state) });
     this.#outbox.onMoved(state.sending);

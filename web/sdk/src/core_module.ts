@@ -18,12 +18,16 @@ export function useCore(source: string | URL | ArrayBuffer | ArrayBufferView | o
 let compiled: Promise<WebAssembly.Module> | undefined;
 
 /** @internal */
-export function compileCore(fetchModule: (from: URL) => Promise<WebAssembly.Module>): Promise<WebAssembly.Module> {
+export function compileCore(
+  fetchModule: (from: URL, isDefault: boolean) => Promise<WebAssembly.Module>,
+): Promise<WebAssembly.Module> {
   compiled ??= (async () => {
     if (core instanceof WebAssembly.Module) return core;
     if (core instanceof ArrayBuffer || ArrayBuffer.isView(core)) return WebAssembly.compile(core);
-    if (core === undefined) return fetchModule(new URL('./chasqui.wasm', import.meta.url));
-    return fetchModule(new URL(core, typeof location === 'undefined' ? import.meta.url : location.href));
+    // A CommonJS bundle has no import.meta.
+    if (core === undefined && !import.meta.url) throw new Error('this bundle does not know its own URL');
+    if (core === undefined) return fetchModule(new URL('./chasqui.wasm', import.meta.url), true);
+    return fetchModule(new URL(core, typeof location === 'undefined' ? import.meta.url : location.href), false);
   })().catch((error: unknown) => {
     compiled = undefined; // there was no connection: it is asked for again
     if (error instanceof TypeError) throw error; // fetch() reports a network failure in this way.

@@ -12,7 +12,7 @@ export type { ChatList, ChatListOptions, ChatListSnapshot } from './chat/chat_li
 export type { Contact, Content, Place, Poll } from './chat/contents.js';
 export { Conversation } from './chat/conversation.js';
 export { useCore } from './core_module.js';
-export type { EmbeddedLoginOptions } from './identity/embedded.js';
+export type { EmbeddedLoginOptions, TokenProvider } from './identity/embedded.js';
 export { ChasquiError, type ErrorCode, type ErrorReason, type ListedDevice } from './base/error.js';
 export type { ExportOptions } from './accounts/export.js';
 export type { Fact, Facts } from './accounts/facts.js';

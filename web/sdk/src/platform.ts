@@ -14,6 +14,17 @@ export interface Login {
   timeMs?: number; // of the login, by the server's clock
   replacedDevice?: number; // The store's previous device, which is revoked at the next connection.
   guestMode?: 'open' | 'confined'; // of an embedded account's application, as of the login
+  // The rest is only for an embedded account, from version 0.4.0 on.
+  application?: string; // the ID of its bot
+  expiresMs?: number; // by the server's clock
+  name?: string; // the display name as of the login, until the device has stored it as a fact
+  push?: object; // the body of the last PUT /v1/me/push, which each new login repeats
+}
+
+// A guest's login that has subscribed to push notifications (identity/subscribers.ts).
+export interface Subscriber extends Pick<Login, 'servers' | 'user' | 'application'> {
+  authorization: string;
+  isLoggedOut?: boolean; // The server has yet to learn that.
 }
 
 // What was sent under a key, so that a tab which repeats it sends nothing twice.
@@ -64,6 +75,8 @@ export interface Store {
   forgetFiles(isNeeded: (reference: string) => boolean): Promise<void>;
 
   close(): Promise<void>;
+  // Opens the store again after close(). Fails if somebody else has opened it in between.
+  reopen(): Promise<Store>;
 }
 
 export interface SocketListener {
@@ -97,8 +110,9 @@ export interface Platform {
   module(): Promise<WebAssembly.Module>;
   connect(url: string, listener: SocketListener): Socket;
   // Opens the store and runs `hold` on it, or joins the tab that holds it already. `isFree`: nobody may hold it.
+  // `takesOver` displaces that tab instead.
   join(
-    options: { store: string; freeSpace?: FreeSpace },
+    options: { store: string; freeSpace?: FreeSpace; takesOver?: boolean },
     hold: (store: Store) => Promise<Holder>,
     isFree: boolean,
   ): Promise<Holder>;
@@ -107,6 +121,8 @@ export interface Platform {
   // Only Node.js has file paths. writeFile() creates missing folders, and leaves no partial file.
   readFile?(path: string): Promise<Blob>;
   writeFile?(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
+  // Only browsers have this. It atomically changes a list that all stores of the origin share, and returns the result.
+  updateSubscribers?(change: (all: Subscriber[]) => Subscriber[]): Promise<Subscriber[]>;
   // Deletes the store.
   forget(store: string): Promise<void>;
 }

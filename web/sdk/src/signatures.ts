@@ -106,7 +106,12 @@ export const accountStatics = {
     register: { options: login },
     login: { options: login },
     loginByLink: { options: object({ link: secret, store: path }, device) },
-    loginEmbedded: { options: object({ token: secret, store: path }, { ...storage, server, skipHistory: boolean }) },
+    loginEmbedded: {
+      options: object(
+        { token: either((value) => typeof value === 'function', callback, secret) },
+        { ...storage, store: path, server, skipHistory: boolean },
+      ),
+    },
     startSso: { options: options({ server, port: integer(1, 65_535) }) },
     loginBySso: { options: object({ attempt: ssoAttempt, callback: secret, store: path }, newDevice) },
     serverSettings: { options: options({ server }) },

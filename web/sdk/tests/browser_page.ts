@@ -187,7 +187,7 @@ async function answersEarlyRequest(): Promise<boolean> {
     listen: (hear: (news: unknown) => void) => hear({ kind: 'synced', conversations: [] }),
     close: () => Promise.resolve(),
   };
-  const join = () => Tab.join('early', open, () => pause(500).then(() => holder), false);
+  const join = () => Tab.join('early', open, () => pause(500).then(() => holder), {});
   const first = join();
   const second = await join();
   const answer = await Promise.race([second.ask('overview', {}), pause(10_000)]);

@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 
 import type { Message } from '@chasqui/client';
 
+import { until } from '../../../tests/harness/node/until.mjs';
 import { password, Server } from './server.js';
 
 const web = fileURLToPath(new URL('../../../', import.meta.url));
@@ -71,6 +72,25 @@ test('the_bot_of_the_page_answers', { timeout: 90_000 }, async () => {
     (await ana.conversation('echo_bot')).send('hola');
     assert.equal((await answer).text, 'hola, hola');
   });
+});
+
+test('two_copies_of_the_bot_do_not_answer_each_other', { timeout: 90_000 }, async () => {
+  const hugo = await server.register('hugo');
+  const copy = (name: string, use: () => Promise<void>): Promise<void> =>
+    withBot(`${name}.js`, shown('bot.js').replaceAll('echo_bot', name), use);
+  await copy('echo_one', () =>
+    copy('echo_two', async () => {
+      const group = await hugo.createGroup({ title: 'Echoes' });
+      for (const bot of ['echo_one', 'echo_two']) await group.add(bot);
+      const texts: string[] = [];
+      hugo.on('message', ({ text }) => void texts.push(text));
+      for (const [round, text] of ['a', 'b', 'c'].entries()) {
+        group.send(text);
+        await until('both answers', () => texts.length >= 2 * round + 2);
+      }
+      assert.deepEqual(texts, ['a, a', 'a, a', 'b, b', 'b, b', 'c, c', 'c, c']);
+    }),
+  );
 });
 
 test('the_file_example_sends_a_file_and_exits', { timeout: 90_000 }, async () => {

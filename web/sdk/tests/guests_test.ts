@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Account } from '@chasqui/client';
 
@@ -14,7 +15,7 @@ after(() => server.stop());
 const agent = await server.register('agent');
 await server.admin('POST', '/v1/admin/bots', { handle: 'shop' });
 const newToken = (): Promise<{ id: number; token: string }> =>
-  server.admin('POST', '/v1/admin/bots/shop/tokens', { scopes: ['embed', 'guests'], confine: true });
+  server.admin('POST', '/v1/admin/bots/shop/tokens', { scopes: ['embed', 'guests', 'groups'], confine: true });
 await until('the feature level', () => newToken().catch(() => undefined));
 let shop = await newToken();
 const withFile = () => ({ files: [new Blob([randomUUID()])] });
@@ -121,5 +122,55 @@ test('a_guest_who_is_logged_out_suspended_or_deleted_is_revoked', options, async
     const ended = guest.once('ended');
     await server.callAs(shop.token, action ? 'POST' : 'DELETE', `/v1/embedded/users/${guest.me.handle}${action}`);
     assert.equal((await ended).cause, 'revoked', action);
+  }
+});
+
+test('a_token_provider_keeps_the_account_and_its_objects', options, async () => {
+  let [logins, isDown] = [0, false];
+  const token = async (): Promise<string> => {
+    if (isDown) throw new Error('the backend is down');
+    // A message that a renewal has interrupted needs a login of more than ten seconds.
+    const request = { external_id: 'renewed', name: 'Rita', expires_in_s: [3, 15][logins++] };
+    return (await server.callAs<{ token: string }>(shop.token, 'POST', '/v1/embedded/logins', request)).token;
+  };
+  const guest = server.use(await Account.loginEmbedded({ server: server.url, token, store: server.store('renewed') }));
+  assert.equal(guest.me.name, 'Rita');
+  const group = await agent.createGroup({ title: 'Renewals', members: [guest.me.handle] });
+  const [sent, heard]: [string[], string[]] = [[], []];
+  const received: string[] = [];
+  guest.on('message', ({ text }) => void heard.push(text));
+  const stop = agent.on('message', ({ text }) => void received.push(text));
+  const chat = await guest.conversation(group.id);
+  while (sent.length < 12 || logins < 2) {
+    sent.push(String(sent.length));
+    await Promise.all([chat, group].map((one) => one.send(String(sent.length - 1)).until('accepted')));
+    await sleep(300);
+  }
+
+  isDown = true;
+  await guest.once('connection', () => guest.trouble.includes('backend is down'));
+  const waiting = chat.send('while expired');
+  isDown = false;
+  await waiting.until('delivered');
+  await eventually(() => received.length > sent.length);
+  stop();
+  assert.deepEqual([heard, received], [sent, [...sent, 'while expired']]);
+  assert.equal(await guest.conversation(group.id), chat);
+});
+
+test('an_account_ends_if_the_provider_has_no_token_or_that_of_another_user', options, async () => {
+  for (const [next, reason] of [
+    [undefined, /no token/],
+    ['second', /another user/],
+  ] as const) {
+    const users = ['first', next];
+    const token = async (): Promise<string | null> => {
+      const request = { external_id: users.shift(), expires_in_s: 2 };
+      if (!request.external_id) return null;
+      return (await server.callAs<{ token: string }>(shop.token, 'POST', '/v1/embedded/logins', request)).token;
+    };
+    const guest = await Account.loginEmbedded({ server: server.url, token, store: server.store('first') });
+    assert.match((await guest.once('ended', ({ cause }) => cause === 'expired')).reason, reason);
+    await guest.close();
   }
 });

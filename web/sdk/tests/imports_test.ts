@@ -10,6 +10,7 @@ import ts from 'typescript';
 // Import names that package.json maps to source files.
 const aliases: Record<string, string[]> = {
   '#platform': ['platform_node.ts', 'platform_web.ts'],
+  '#inline_core': ['inline_core.ts', 'inline_core_development.ts'],
   '@chasqui/client': ['index.ts'],
 };
 

@@ -5,7 +5,8 @@ import { computed } from '@preact/signals';
 import { texts } from '../i18n.js';
 import { appName } from '../push/display.js';
 import { listVersion, raiseList, session } from '../session.js';
-import { fingerprintOf, isNamed, type Circle } from './label.js';
+import { fingerprintOf, isNamed, labelsAmong, type Circle } from './label.js';
+import { labelRule } from './labels.js';
 
 export function groupsOf({ conversations }: Account): Group[] {
   return conversations.filter((one): one is Group => one.isGroup && (one as Group).isMember);
@@ -80,3 +81,5 @@ export const circle = computed((): Circle => {
   last = { account, inputs, fingerprint, circle: last?.fingerprint === fingerprint ? last.circle : next };
   return last.circle;
 });
+
+labelRule.value = computed(() => labelsAmong(circle.value));

@@ -1,7 +1,8 @@
 // A block of code: it scrolls instead of wrapping, and has its language, a copy button and colours.
-import type { ComponentChildren, JSX } from 'preact';
+import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
+import type { CodeBlockProps } from '../chat_view/formatted_text.js';
 import { texts } from '../i18n.js';
 import { attempt } from '../results/report.js';
 import { connection } from '../session.js';
@@ -9,13 +10,6 @@ import { IconButton } from '../views/icon.js';
 import type { Token } from './grammars.js';
 import { highlightCode } from './highlighting.js';
 import { contentTexts } from './texts.js';
-
-interface Props {
-  code: string; // the whole code, which the button copies
-  language: string | undefined;
-  children: ComponentChildren; // the visible code without colours
-  toHighlight: string | undefined; // the text of `children`, if it may be replaced by colours
-}
 
 function useTokens(code: string | undefined, language: string | undefined): Token[] | undefined {
   const [result, setResult] = useState<{ code: string; language: string; tokens: Token[] }>();
@@ -28,7 +22,7 @@ function useTokens(code: string | undefined, language: string | undefined): Toke
   return tokens;
 }
 
-export function CodeBlock({ code, language, children, toHighlight }: Props): JSX.Element {
+export function CodeBlock({ code, language, children, toHighlight }: CodeBlockProps): JSX.Element {
   const t = contentTexts();
   const tokens = useTokens(toHighlight, language);
   const copy = async (): Promise<void> => navigator.clipboard.writeText(code);

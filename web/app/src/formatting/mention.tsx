@@ -2,10 +2,11 @@
 //
 // Its text is always the username, so that a copied selection still mentions the person. The style sheet displays the
 // name instead, and without "@", which therefore always introduces a real username or @everyone.
-import type { Conversation, Message, Person } from '@chasqui/client';
-import type { ComponentChildren, JSX } from 'preact';
+import type { Message, Person } from '@chasqui/client';
+import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 
+import type { MentionProps } from '../chat_view/formatted_text.js';
 import { profileOf } from '../faces.js';
 import { showContact } from '../place.js';
 import { watchNames } from '../watch.js';
@@ -25,13 +26,7 @@ export function useMentioned(message: Message | undefined): Person[] {
   return people;
 }
 
-interface Props {
-  person: Person;
-  conversation: Conversation;
-  children: ComponentChildren; // the username as it was typed
-}
-
-export function Mention({ person, conversation, children }: Props): JSX.Element {
+export function Mention({ person, conversation, children }: MentionProps): JSX.Element {
   const name = mentionName(person);
   const isMe = person.id === conversation.account.me.id;
   return (

@@ -1,8 +1,8 @@
 // Decides whether a mention shows a display name, and puts those names into plain text.
 import type { Message, Person } from '@chasqui/client';
 
+import { labelOf } from '../contacts/labels.js';
 import { findSpans } from '../links.js';
-import { labelOf } from '../people.js';
 
 // Returns undefined if the mention must show the username.
 export function mentionName(person: Person): string | undefined {

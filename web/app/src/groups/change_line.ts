@@ -1,8 +1,8 @@
 // Words a change of a group for the chat and the chat list.
 import type { Content, Message, Person } from '@chasqui/client';
 
+import { nameOf } from '../contacts/labels.js';
 import { texts } from '../i18n.js';
-import { nameOf } from '../people.js';
 import { fullTime } from '../times.js';
 import { chatTexts } from './chat_texts.js';
 

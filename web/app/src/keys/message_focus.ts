@@ -25,10 +25,11 @@ export function useMessageFocus(
 
   // Tab would enter at the first or last control, and scroll away from the passage on the screen.
   useLayoutEffect(() => {
-    const onKeyDown = ({ key, target }: KeyboardEvent): void => {
+    const onKeyDown = (event: KeyboardEvent): void => {
+      const [target] = event.composedPath(); // `event.target` stops at a shadow root.
       const rows = list.current;
       const frame = rows?.parentElement;
-      if (key !== 'Tab' || !rows || !frame || timeline.isAtEnd || rows.contains(target as Node)) return;
+      if (event.key !== 'Tab' || !rows || !frame || timeline.isAtEnd || rows.contains(target as Node)) return;
       const { scrollTop } = frame;
       const enter = (): void => {
         frame.scrollTop = scrollTop;

@@ -359,6 +359,7 @@ export const en = {
   },
   // By ChasquiError.reason, which takes precedence over `refusals`.
   reasons: {
+    CONFINED: 'You can’t write to this person or do this here.',
     TOTP_REQUIRED: 'Enter your authentication code.',
     TOTP_SETUP_REQUIRED: 'This server requires two-factor authentication for your account.',
     TOTP_INVALID: 'This code is incorrect or already used. Try the next one.',

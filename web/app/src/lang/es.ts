@@ -375,6 +375,7 @@ export const es: Texts = {
     setProfile: { INVALID_ARGUMENT: 'El nombre debe ser una sola línea de hasta 64 caracteres.' },
   },
   reasons: {
+    CONFINED: 'No puedes escribir a esta persona ni hacer esto aquí.',
     TOTP_REQUIRED: 'Introduce tu código de autenticación.',
     TOTP_SETUP_REQUIRED: 'Este servidor exige la autenticación en dos pasos para tu cuenta.',
     TOTP_INVALID: 'El código es incorrecto o ya se usó. Prueba con el siguiente.',

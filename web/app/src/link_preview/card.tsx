@@ -3,7 +3,7 @@ import type { LinkPreview, Message } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import { watch } from '../watch.js';
+import { watch } from '../chat_view/watch_message.js';
 import { previewFor } from './rules.js';
 
 function Thumbnail({ image }: { image: Uint8Array }): JSX.Element | null {

@@ -4,28 +4,14 @@ import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { accountTexts } from '../account/texts.js';
+import { hueOf, initials, senderClass } from '../chat_view/initials.js';
 import { faceOf, faceOfGroup, profileOf } from '../faces.js';
 import { isOwnNotes, labelOf, titleOf } from '../people.js';
 import { watchNames } from '../watch.js';
 import { Icon } from './icon.js';
 import '../contacts/names.css';
 
-const hues = 8; // style/avatar.css has a colour for each
-
-function hueOf(id: string): number {
-  let sum = 0;
-  for (const letter of id) sum = (sum * 31 + letter.charCodeAt(0)) % 9_973;
-  return sum % hues;
-}
-// The class that gives a person's name the hue of their avatar.
-export function senderClass({ id }: Person): string {
-  return `sender-${String(hueOf(id))}`;
-}
-function initials(name: string): string {
-  const words = name.split(/[\s@_.()[\]"“«]+/).filter(Boolean);
-  const letters = words.length > 1 ? [words[0], words.at(-1)] : [words[0]];
-  return letters.map((word) => [...(word ?? '')][0]?.toLocaleUpperCase() ?? '').join('');
-}
+export { senderClass };
 
 export function Face({ person, size = '' }: { person: Person; size?: string }): JSX.Element {
   watchNames();

@@ -2,9 +2,9 @@
 import type { Message } from '@chasqui/client';
 import type { JSX } from 'preact';
 
+import { watch } from '../chat_view/watch_message.js';
 import { texts } from '../i18n.js';
 import { detailTexts } from '../message_details/texts.js';
-import { watch } from '../watch.js';
 import { Icon, type IconName } from './icon.js';
 
 const icons: Record<Message['state'], IconName> = {

@@ -13,6 +13,7 @@ const factsMax = 20_000; // Beyond this, the fact with an ID that changed least 
 const saveDelayMsMax = 1_000;
 const retryMs = 10_000;
 const refreshReadsMax = 5;
+const postponedMax = 100;
 // Followed facts are read in a burst of 20 and then twice a second, a tenth of the default limit for reads.
 const readCostMs = 500;
 const readBurstMs = 20 * readCostMs;
@@ -35,6 +36,7 @@ export class FactStore {
   readonly #facts = new Map<string, FactState>(); // in the order of their last change
   readonly #readMs = new Map<string, number>(); // when each was last read; absent if it is outdated
   readonly #reads = new Map<string, Promise<unknown>>(); // Only these reads may store their results.
+  readonly #postponed = new Map<string, ReturnType<typeof setTimeout>>();
   #spentUntilMs = 0;
   #saveTimer: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
@@ -61,6 +63,7 @@ export class FactStore {
   }
   async close(): Promise<void> {
     this.#isClosed = true;
+    for (const timer of this.#postponed.values()) clearTimeout(timer);
     if (this.#saveTimer !== undefined) this.save().catch(() => undefined);
     await this.#note.settled();
   }
@@ -137,6 +140,17 @@ export class FactStore {
       this.#spentUntilMs += readCostMs;
       this.read(key).catch(() => undefined); // The fact has the error.
     }
+  }
+
+  // Reads the fact once, as soon as it is older than `ageMsMax`, unless the budget is spent then.
+  revalidateOnce(key: string, ageMsMax: number): void {
+    if (this.#isClosed || this.#postponed.has(key) || this.#postponed.size === postponedMax) return;
+    const waitMs = (this.#readMs.get(key) ?? -Infinity) + ageMsMax - performance.now();
+    const read = (): void => {
+      this.#postponed.delete(key);
+      this.revalidate([{ key, ageMsMax: 1 }]);
+    };
+    this.#postponed.set(key, setTimeout(read, Math.max(0, waitMs)));
   }
 
   #put(fact: FactState): void {

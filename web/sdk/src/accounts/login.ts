@@ -159,7 +159,8 @@ export function deviceFields({ deviceName, endsDevice }: DeviceOptions, core: Co
   return { device_name: deviceName ?? platform.name, secret_hash: toHex(core.hashOf(secret)), ends_device: endsDevice };
 }
 
-function otherAccountError(previous: Login, handle: string): ChasquiError {
+/** @internal */
+export function otherAccountError(previous: Login, handle: string): ChasquiError {
   return new ChasquiError(
     'FAILED_PRECONDITION',
     `this store belongs to @${previous.handle}, not @${handle}: log in as its owner, or use another store`,
@@ -167,7 +168,8 @@ function otherAccountError(previous: Login, handle: string): ChasquiError {
 }
 
 // After a server restore, the device number of a login that the server does not know may belong to another device.
-function isKnown(servers: Servers, login: Login): Promise<boolean> {
+/** @internal */
+export function isKnown(servers: Servers, login: Login): Promise<boolean> {
   return sendRequest(servers, { method: 'GET', path: '/v1/me' }, authorization(login)).then(
     () => true,
     (error: unknown) => asError(error).reason === 'LOGIN_EXPIRED',
@@ -179,7 +181,6 @@ interface NewLogin {
   secret: Uint8Array;
   previous: Login | undefined;
   skipsHistory: boolean | undefined;
-  guestMode?: Login['guestMode'];
 }
 
 // Checks the server's response to a login, and stores the credentials.
@@ -187,7 +188,7 @@ interface NewLogin {
 export async function saveLogin(
   store: Store,
   { user, device, handle }: Record<string, unknown>,
-  { servers, secret, previous, skipsHistory, guestMode }: NewLogin,
+  { servers, secret, previous, skipsHistory }: NewLogin,
 ): Promise<void> {
   if (typeof user !== 'string' || !/^\d+$/.test(user) || typeof device !== 'number' || typeof handle !== 'string') {
     throw new ChasquiError(
@@ -195,7 +196,7 @@ export async function saveLogin(
       `unexpected response from ${servers.all.join(' or ')}: check that it is a Chasqui server`,
     );
   }
-  const login = { servers: [...servers.all], handle, user, device, secret: toHex(secret), guestMode };
+  const login = { servers: [...servers.all], handle, user, device, secret: toHex(secret) };
   if (!previous) return store.saveLogin({ ...login, skipsHistory });
   if (previous.user !== user) throw otherAccountError(previous, handle);
   const replacedDevice = (await isKnown(servers, previous)) ? previous.device : undefined;

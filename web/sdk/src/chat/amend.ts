@@ -10,6 +10,9 @@ interface Queued {
   readonly storing: Promise<void> | undefined;
 }
 
+// A message gets its number before it is on disk. A later change must not overtake one that still waits for that.
+const waits = new WeakMap<Queued, Promise<unknown>>();
+
 // Returns 'settled' without a change if the message has been accepted or has failed.
 export async function amendUnsent(
   message: Queued,
@@ -18,7 +21,8 @@ export async function amendUnsent(
   content: Partial<Pick<Payload, 'content' | 'linkPreview'>>,
 ): Promise<'local' | 'sent' | 'settled'> {
   const isSending = (): boolean => message.state === 'sending';
-  if (message.outboxSeq === undefined) await Promise.allSettled([message.storing]);
+  if (message.outboxSeq === undefined && !waits.has(message)) waits.set(message, Promise.allSettled([message.storing]));
+  if (waits.has(message)) await waits.get(message);
   if (!isSending()) return 'settled';
   try {
     const change = await host.say(create(PayloadSchema, { ...content, about: { kind } }), message.outboxSeq);

@@ -29,6 +29,7 @@ export interface ConversationHost {
   readonly views: Views;
   readonly conversations: Parents['conversation'][];
   readonly sending: Message[];
+  readonly facts: { profile(person: { id: string }): { follow(): () => void } };
 
   // Runs an operation on the device, which may be in another tab.
   ask<Name extends keyof Operations>(name: Name, ...args: Parameters<Operations[Name]>): ReturnType<Operations[Name]>;

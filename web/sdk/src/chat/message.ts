@@ -79,7 +79,7 @@ export interface Reach {
   delivered: number;
   /** The number of recipients who have read it, as far as the privacy settings reveal. */
   read: number;
-  /** The number of recipients. */
+  /** The number of recipients. In a group, bots and suspended users count only if there is nobody else. */
   of: number;
 }
 

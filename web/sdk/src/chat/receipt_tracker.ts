@@ -4,6 +4,7 @@ import type { Message, MessageState } from './message.js';
 export class ReceiptTracker {
   readonly unread = new Set<Message>(); // own messages that some recipient has not read
   readonly #marks = new Map<bigint, { delivered: number; read: number }>(); // by recipient
+  #passive = new Set<bigint>(); // the members of a group who are not expected to read
   readonly #recipientsAt: (number: number) => bigint[];
   readonly #onChange: (message: Message) => void;
 
@@ -22,6 +23,10 @@ export class ReceiptTracker {
       delivered: Math.max(before.delivered, deliveredSeq),
       read: Math.max(before.read, readSeq),
     });
+    this.updateAll();
+  }
+  setPassive(users: bigint[]): void {
+    this.#passive = new Set(users);
     this.updateAll();
   }
   onCounts(number: number, delivered: number, read: number, of: number): void {
@@ -46,10 +51,12 @@ export class ReceiptTracker {
     const { number } = message;
     if (number === undefined) return;
     const others = this.#recipientsAt(number);
-    const marks = others.map((user) => this.#marks.get(user));
-    const delivered = marks.filter((mark) => (mark?.delivered ?? 0) >= number).length;
-    const read = marks.filter((mark) => (mark?.read ?? 0) >= number).length;
-    this.#reach(message, delivered, read, others.length);
+    const awaited = others.filter((user) => !this.#passive.has(user));
+    // If there are only passive members, they count as one reader.
+    const [counted, of] = awaited.length > 0 ? [awaited, awaited.length] : [others, 1];
+    const count = (kind: 'delivered' | 'read'): number =>
+      Math.min(of, counted.filter((user) => (this.#marks.get(user)?.[kind] ?? 0) >= number).length);
+    this.#reach(message, count('delivered'), count('read'), of);
   }
   #reach(message: Message, delivered: number, read: number, of: number): void {
     if (delivered === 0) return;

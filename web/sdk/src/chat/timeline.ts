@@ -6,6 +6,7 @@ import { numberIn, type ReadPage } from './history.js';
 import type { Message } from './message.js';
 import { Observable } from './observable.js';
 import type { Parents } from './parents.js';
+import type { Person } from '../people/person.js';
 import { timelineMethods } from '../signatures.js';
 
 export interface TimelineOptions {
@@ -52,6 +53,7 @@ export class Timeline extends Observable<TimelineSnapshot> {
   #first = Infinity;
   #last = Infinity;
   #unsent = new Set<Message>();
+  readonly #followed = new Map<Person, () => void>();
   #loading: Promise<void> | undefined;
   #loads = 0; // A load applies its result only if no later one has begun.
   #error: ChasquiError | undefined;
@@ -135,7 +137,24 @@ export class Timeline extends Observable<TimelineSnapshot> {
     if (this.#unsent.delete(message)) this.invalidate();
   }
 
+  override close(): void {
+    super.close();
+    this.#followSenders([]);
+  }
+
+  // The server announces no new name or picture.
+  #followSenders(messages: Iterable<Message>): void {
+    const senders = new Set([...messages].map(({ from }) => from));
+    for (const [person, stop] of this.#followed) {
+      if (senders.delete(person)) continue;
+      stop();
+      this.#followed.delete(person);
+    }
+    for (const person of senders) this.#followed.set(person, this.host.facts.profile(person).follow());
+  }
+
   protected build(): TimelineSnapshot {
+    this.#followSenders(this.#numbered.values());
     const hasNewer = this.#last !== Infinity;
     return {
       messages: Object.freeze([...this.#sorted(), ...(hasNewer ? [] : this.#unsent)]),

@@ -17,6 +17,7 @@ import { GroupStore } from '../groups/group_store.js';
 import { HistoryReader } from './history_reader.js';
 import { HttpApi } from '../net/http_api.js';
 import { postOnce, postToAny, sendRequest, type HttpRequest } from '../net/http_request.js';
+import { logOutGuest, noteSubscription } from '../identity/subscribers.js';
 import { Incoming } from './incoming.js';
 import { keepAccepted } from './accepted_messages.js';
 import { linkOfDevice, secretBytes, type StoreOptions } from '../accounts/login.js';
@@ -46,12 +47,13 @@ import { privacyOf } from '../accounts/privacy.js';
 import { RefusalStore } from '../chat/refusal_store.js';
 import { searchDevice } from '../search/device_search.js';
 import { expectResponse, type RequestBody, type ResponseBody } from './requests.js';
-import { Backoff, isTransient, isTransientOrRateLimited } from '../net/retry.js';
+import { Backoff, isTransient, isTransientOrRateLimited, transferRetryMs } from '../net/retry.js';
 import { parseServers } from '../net/servers.js';
 import { Transport, type Hooks } from './transport.js';
 import { authorization, linkTo } from '../files/uploads.js';
 
 const mentionsMax = 50;
+const pushPath = '/v1/me/push';
 const pageRequests = ['history', 'describeGroup', 'askMarks', 'askReceipts'];
 const recentEvents = 64; // see client::Config
 const usualHistoryBytes = 200_000_000;
@@ -70,6 +72,7 @@ export class Device implements Operations, Holder {
   readonly #callSteps: CallSteps;
   #login: Login;
   #savingLogin = Promise.resolve();
+  #retiring: Promise<void> | undefined;
   #isOnline = false;
   #isSynced = false;
   #lastSettingKey = Promise.resolve('');
@@ -159,7 +162,7 @@ export class Device implements Operations, Holder {
     platform: Platform,
     store: Store,
     login: Login,
-    options: StoreOptions,
+    options: StoreOptions & { staysOffline?: boolean },
   ): Promise<Device> {
     const device = new Device(core, platform, store, login, options);
     await device.#facts.load();
@@ -169,14 +172,28 @@ export class Device implements Operations, Holder {
     await device.#incoming.load();
     device.#backfill?.load();
     await device.#groupStore.load(device.#incoming.coreStates());
+    if (login.name !== undefined) {
+      device.#names.update(BigInt(login.user), { name: login.name, isGuest: true });
+      await device.#facts.save();
+      await device.#saveLogin({ name: undefined });
+    }
+    if (options.staysOffline) return device;
     device.#transport.start();
     device.#revokeReplacedDevice().catch(() => undefined); // The next run tries again.
     return device;
   }
   // Otherwise, expired logins would fill the account's device limit.
   async #revokeReplacedDevice(): Promise<void> {
-    if (this.#login.replacedDevice === undefined) return;
-    await this.endDevice(this.#login.replacedDevice);
+    const { replacedDevice, push, application } = this.#login;
+    if (replacedDevice === undefined && !push) return;
+    if (push && application) {
+      await this.#online();
+      const subscribe = (): Promise<unknown> => this.http({ method: 'PUT', path: pushPath, body: push });
+      // The push service or the server's settings may refuse the subscription by now.
+      await new Backoff(transferRetryMs, undefined, isTransientOrRateLimited).run(subscribe).catch(() => undefined);
+    }
+    if (replacedDevice === undefined) return;
+    await this.endDevice(replacedDevice);
     await this.#saveLogin({ replacedDevice: undefined });
   }
 
@@ -187,8 +204,15 @@ export class Device implements Operations, Holder {
   listen(hear: (news: unknown) => void): void {
     this.#hearers.push(hear);
   }
-  async close(): Promise<void> {
+  close(): Promise<void> {
     this.#hearers = [];
+    return this.retire();
+  }
+  // Like close(), but the listeners still get the last responses, and then `ended`.
+  retire(): Promise<void> {
+    return (this.#retiring ??= this.#retire());
+  }
+  async #retire(): Promise<void> {
     this.#end(closedError(), 'other');
     await this.#outgoing.close();
     await this.#incoming.settled();
@@ -199,6 +223,19 @@ export class Device implements Operations, Holder {
     await this.#refusals.settled();
     await this.#groupStore.close();
     await this.#store.close();
+  }
+
+  get login(): Login {
+    return this.#login;
+  }
+  get serverTimeMs(): number {
+    return Date.now() + this.#transport.serverAheadMs;
+  }
+  get hasUnsent(): boolean {
+    return this.#outgoing.all.length > 0;
+  }
+  endWith(why: ChasquiError, cause: EndCause): void {
+    this.#transport.fail(why, cause);
   }
 
   #tell(news: News): void {
@@ -442,6 +479,7 @@ export class Device implements Operations, Holder {
       isWebSocketBlocked: this.#transport.isWebSocketBlocked,
       name: this.#names.stored(BigInt(user)).name,
       skipsHistory: this.#login.skipsHistory,
+      application: this.#login.application,
       ended: this.#ended && { code: this.#ended.code, reason: this.#ended.message, cause: this.#endCause },
       conversations: this.#incoming
         .states(lastVisible)
@@ -675,6 +713,11 @@ export class Device implements Operations, Holder {
   async http(request: HttpRequest): Promise<unknown> {
     try {
       const response = sendRequest(this.#transport.servers, request, authorization(this.#login));
+      if (this.#login.application && request.path === pushPath && ['PUT', 'DELETE'].includes(request.method)) {
+        await response;
+        await this.#saveLogin({ push: request.method === 'PUT' ? request.body : undefined });
+        await noteSubscription(this.#login);
+      }
       return await (request.method !== 'GET' && /^\/v1\/me\/(grants|identity|totp)/.test(request.path)
         ? this.#changesAccess(response)
         : response);
@@ -767,6 +810,10 @@ export class Device implements Operations, Holder {
   }
   // Resolves once the server has said so: the device is out for good.
   async logOut(): Promise<void> {
+    if (this.#login.guestMode) {
+      const error = new ChasquiError('UNAUTHENTICATED', 'this device has been logged out: log in again');
+      return logOutGuest(this.#login).finally(() => this.endWith(error, 'revoked'));
+    }
     if (!this.#ended) {
       this.#transport.call({ case: 'logOut', value: {} });
       await new Promise<void>((resolve) => this.#logouts.push(resolve));

@@ -137,6 +137,7 @@ export type News =
   | ({ kind: 'refused'; code: ErrorCode; reason: string; recipientIsDeleted?: boolean; isConfined?: boolean } & Place)
   | { kind: 'expires'; conversation: string; seq: number; timeMs: number } // what this device has sent
   | { kind: 'marks'; conversation: string; user: bigint; deliveredSeq: number; readSeq: number }
+  | { kind: 'passive'; conversation: string; users: bigint[] }
   | { kind: 'counts'; conversation: string; seq: number; delivered: number; read: number; of: number }
   | { kind: 'unread'; conversation: string; unread: number; mentions: number }
   | { kind: 'presence'; user: bigint; isOnline: boolean; lastSeenMs: number }
@@ -243,6 +244,7 @@ export interface Shown extends Omit<Person, 'id'> {
 
 export interface Overview {
   user: string;
+  application?: string; // see Login
   device: number;
   handle: string;
   servers: string[];

@@ -32,6 +32,8 @@ export function newsOf({ body, status }: Happening): News | undefined {
       const { conversation, seq, delivered, read, of } = body.value;
       return { kind: 'counts', conversation: toHex(conversation), seq: Number(seq), delivered, read, of };
     }
+    case 'passiveChanged':
+      return { kind: 'passive', conversation: toHex(body.value.conversation), users: body.value.users };
     case 'unreadMoved': {
       const { conversation, unread, mentions } = body.value;
       return { kind: 'unread', conversation: toHex(conversation), unread: Number(unread), mentions: Number(mentions) };

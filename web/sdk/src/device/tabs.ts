@@ -47,6 +47,7 @@ export class Tab implements Holder {
   #silence: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
   #isClosing = false;
+  #hasExpired = false; // Its account stays ended, even if another tab gets a new login for the store.
   #isFollowed = false; // another tab has asked: to tell all of them costs more than all else
 
   private constructor(name: string, open: () => Promise<Store>, hold: (store: Store) => Promise<Holder>) {
@@ -63,12 +64,13 @@ export class Tab implements Holder {
     name: string,
     open: () => Promise<Store>,
     hold: (store: Store) => Promise<Holder>,
-    isFree: boolean,
+    { isFree = false, takesOver = false },
   ): Promise<Tab> {
     const tab = new Tab(name, open, hold);
     try {
-      if (await tab.#take({ ifAvailable: true })) {
+      if (await tab.#take(takesOver ? { steal: true } : { ifAvailable: true })) {
         // Requests that arrived while this tab was opening the store were dropped, so their tabs must repeat them.
+        tab.#isFollowed ||= takesOver;
         if (tab.#isFollowed) tab.#post({ kind: 'held' });
         return tab;
       }
@@ -132,7 +134,7 @@ export class Tab implements Holder {
   }
 
   #follow(): void {
-    if (this.#isClosed) return;
+    if (this.#isClosed || this.#hasExpired) return;
     this.#queue = new AbortController();
     this.#takeOver({ signal: this.#queue.signal });
   }
@@ -158,7 +160,7 @@ export class Tab implements Holder {
   }
   // Whoever holds it has been silent for too long.
   #steal(): void {
-    if (this.#holder || this.#isClosed) return;
+    if (this.#holder || this.#isClosed || this.#hasExpired) return;
     this.#queue?.abort();
     this.#queue = new AbortController();
     this.#takeOver({ steal: true });
@@ -203,6 +205,8 @@ export class Tab implements Holder {
     this.#hearers.push(hear);
   }
   #tell(news: News): void {
+    if (this.#hasExpired) return;
+    this.#hasExpired = news.kind === 'ended' && news.cause === 'expired';
     // The store of a revoked device is about to be deleted, and a takeover would create it again.
     if (news.kind === 'ended' && news.cause === 'revoked') this.#queue?.abort();
     for (const hear of this.#hearers) hear(news);

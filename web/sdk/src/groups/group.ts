@@ -323,6 +323,7 @@ export class Group extends Conversation {
     this.#describing ??= this.host.ask('describe', this.id).then(
       (group) => {
         this.#described = group;
+        this.receipts.setPassive(group.members.filter(({ isPassive }) => isPassive).map(({ user }) => user));
         for (const { user, deliveredSeq, readSeq } of group.members)
           this.onMarks(user, Number(deliveredSeq), Number(readSeq));
         return group;

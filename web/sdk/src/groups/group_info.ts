@@ -30,6 +30,9 @@ export interface GroupInvitation {
 export interface GroupInfo {
   title: string;
   description: string;
+  /** The ID and the custom data that an application has given the group through the HTTP API. */
+  externalId?: string;
+  data?: string;
   members: { person: Person; role: Role; mutedUntil?: Date }[];
   permissions: Permissions;
   /** The minimum role for `@everyone`. It is missing if the server does not support that mention. */
@@ -136,6 +139,8 @@ export function infoOf(group: GroupDescription, person: (user: bigint) => Person
   return {
     title: group.title,
     description: group.description,
+    ...(group.externalId && { externalId: group.externalId }),
+    ...(group.data && { data: group.data }),
     members: group.members.map(({ user, role, mutedUntilMs }) => ({
       person: person(user),
       role: roleName(role),

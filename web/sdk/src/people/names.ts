@@ -15,6 +15,7 @@ const prefix = 'profile/';
 const lookUpCostsMs = 600_000;
 const lookUpsSpanMs = 30 * lookUpCostsMs;
 const nobodyFreshMs = 600_000;
+const guestNameMsMax = 10_000;
 
 // Waits for a connection, and retries temporary failures.
 type LookUp = (who: { handle?: string; user?: bigint; picture?: boolean }) => Promise<ProfileFrame>;
@@ -88,8 +89,11 @@ export class Names {
     else if (this.stored(recipient).status) this.#facts.renew(keyOf(recipient));
   }
   // A confined guest cannot distinguish a deleted user from an outsider, who may join a conversation later.
+  // An application renames its guests when they visit, so a message is the likely sign of a new name.
   onReceived(sender: bigint): void {
-    if (this.#me.guestMode && this.stored(sender).status === 'deleted') this.#facts.renew(keyOf(sender));
+    const { status, isGuest } = this.stored(sender);
+    if (this.#me.guestMode && status === 'deleted') this.#facts.renew(keyOf(sender));
+    else if (isGuest && String(sender) !== this.#me.user) this.#facts.revalidateOnce(keyOf(sender), guestNameMsMax);
   }
 
   // Returns the stored profile, or a stand-in.

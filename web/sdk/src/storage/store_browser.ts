@@ -18,6 +18,10 @@ interface SaidRow extends Said {
   atMs: number;
 }
 
+function displacedError(): ChasquiError {
+  return new ChasquiError('ABORTED', 'another tab has taken over this account');
+}
+
 function upgrade(database: IDBDatabase, oldVersion: number): void {
   if (oldVersion < 1) {
     database.createObjectStore('journal', { autoIncrement: true });
@@ -58,6 +62,7 @@ export class StoreBrowser implements Store {
     lastKey: number,
     readonly records: Uint8Array[],
     readonly said: Said[],
+    readonly reopen: () => Promise<Store>,
   ) {
     this.#database = database;
     this.#epoch = epoch;
@@ -65,12 +70,13 @@ export class StoreBrowser implements Store {
     this.#lastKey = lastKey;
   }
 
-  static async open(name: string, freeSpace?: FreeSpace): Promise<StoreBrowser> {
+  static async open(name: string, freeSpace?: FreeSpace, ownEpoch?: number): Promise<StoreBrowser> {
     const database = new Database(prefix + name, 2, upgrade, freeSpace);
     try {
       const store = await database.run(['journal', 'said', 'notes'], 'readwrite', async (transaction) => {
         const notes = transaction.objectStore('notes');
         const epoch = Number((await result<unknown>(notes.get('epoch'))) ?? 0) + 1;
+        if (ownEpoch !== undefined && epoch !== ownEpoch + 1) throw displacedError();
         notes.put(epoch, 'epoch');
         await claimIndex(notes, epoch);
         const [records, last, said] = await Promise.all([
@@ -81,7 +87,9 @@ export class StoreBrowser implements Store {
         for (const { key, atMs } of said) {
           if (atMs < Date.now() - saidLastsMs) transaction.objectStore('said').delete(key);
         }
-        return new StoreBrowser(database, epoch, Number(last?.key ?? 0), records.flat(), said);
+        return new StoreBrowser(database, epoch, Number(last?.key ?? 0), records.flat(), said, () =>
+          StoreBrowser.open(name, freeSpace, epoch),
+        );
       });
       store.archive = await BrowserArchive.open(database, (stores, act) => store.#write(stores, act));
       return store;
@@ -99,7 +107,7 @@ export class StoreBrowser implements Store {
   #write(stores: string[], act: (transaction: IDBTransaction) => void, retriesMax?: number): Promise<void> {
     const body = async (transaction: IDBTransaction): Promise<void> => {
       if ((await result<unknown>(transaction.objectStore('notes').get('epoch'))) !== this.#epoch)
-        throw new ChasquiError('ABORTED', 'another tab has taken over this account');
+        throw displacedError();
       act(transaction);
     };
     return this.#database.run([...stores, 'notes'], 'readwrite', body, retriesMax);

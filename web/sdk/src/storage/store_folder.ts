@@ -61,6 +61,10 @@ export class StoreFolder implements Store {
     }
   }
 
+  reopen(): Promise<Store> {
+    return StoreFolder.open(this.#folder);
+  }
+
   get sizeBytes(): number {
     return this.#journal.sizeBytes;
   }
