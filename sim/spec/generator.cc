@@ -353,6 +353,10 @@ void Generator::succeeded(const Request& request, const Response& response) {
   if (request.operation == last_operation_ && !request.operation->only_reads()) may_observe_ = true;
   Request retry = request;
   retry.first_response = response.body;
+  // An external ID takes the place of the key, and names a new group once the first has been deleted.
+  if (request.operation->name == "create_group" &&
+      static_cast<const api::CreateGroupRequest&>(*request.body).has_external_id())
+    return;
   // A late retry of an addition is charged again.
   if (!request.idempotency_key.empty() && !(state_.limits_strangers && area_of(*request.operation) == "/v1/groups"))
     retries_.push_back(retry);

@@ -121,8 +121,10 @@ void http::list_backlog(Step& step, const api::BacklogRequest& request, api::Bac
     item.clear_peer();
     if (!id.is_group()) item.mutable_peer()->set_id(id.other_than(bot.id).value());
     item.failures() > 0 ? item.set_last_error(any_text) : item.clear_last_error();
-    if (chat.backlog.empty()) continue;
-    item.set_next_seq(std::clamp<std::uint64_t>(item.next_seq(), 1, chat.backlog.begin()->value()));
+    const auto first =
+        std::ranges::find_if_not(chat.backlog, has_expired);  // Retention's deleted rows are passed over.
+    if (first == chat.backlog.end()) continue;
+    item.set_next_seq(std::clamp<std::uint64_t>(item.next_seq(), 1, first->value()));
     item.set_last_seq(std::clamp(item.last_seq(), chat.backlog.rbegin()->value(), chat.head.value()));
   }
 }
