@@ -93,6 +93,7 @@ constexpr std::uint32_t shared_checks = 18;     // each node verifies its share 
 constexpr std::uint32_t renditions = 18;        // a message also keeps the small versions of its photos
 constexpr std::uint32_t passive_members = 18;   // a group flags the members whose receipts nobody should wait for
 constexpr std::uint32_t applications = 18;  // group data, pushes after a login, and no moderation by confined guests
+constexpr std::uint32_t app_pushes = 18;    // APNs and FCM
 constexpr std::uint32_t newest = 18;        // that this program applies
 
 }  // namespace chasqui::levels

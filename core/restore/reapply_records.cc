@@ -18,7 +18,8 @@ bool follows_latest(const keys::Parsed& key, const Plan& plan) {
   if (table == Settings && key.name == shard::vapid_setting) return true;  // the latest subscriptions are bound to it
   // A retention period that was set by mistake would erase the restored messages again.
   if (table == Settings) return key.name != shard::name_index_setting && !plan.skips_deletions;
-  if (table == Embedded) return true;  // otherwise a suspended user would get a new account
+  if (table == PushTokens) return true;  // otherwise a phone would get its previous user's pushes
+  if (table == Embedded) return true;    // otherwise a suspended user would get a new account
   return table == Audit || table == AccessLog || table == Invitations || table == Issued || table == Identities ||
          table == Reports || table == ResolvedReports || table == GroupRules;
 }

@@ -42,7 +42,8 @@ enum class Table : char {
   Reports = 'r',     // a time-ordered ID; by hash
   ResolvedReports = 'R',
   Settings = 's',
-  Work = 'w'  // the queues of the jobs that have no table of their own; see jobs.h
+  PushTokens = 't',  // the hash of an app's push endpoint; by hash
+  Work = 'w'         // the queues of the jobs that have no table of their own; see jobs.h
 };
 
 // Provisioned is followed by the ID of the SCIM client's bot.

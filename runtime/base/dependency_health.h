@@ -19,7 +19,7 @@
 
 namespace chasqui {
 
-enum class Dependency : std::uint8_t { Log, Attachments, SignOn, Link, Majority };
+enum class Dependency : std::uint8_t { Log, Attachments, SignOn, Link, Majority, AppPush };
 
 struct DependencyKind {
   std::string_view name;  // Scripts and alerts rely on it.
@@ -49,6 +49,10 @@ inline constexpr auto dependency_kinds = std::to_array<DependencyKind>({
      .problem = "cannot serve every conversation",
      .advice = "Start the nodes that are down, and check the network between the nodes.",
      .span_min = seconds(30)},
+    {.name = "app_push",
+     .problem = "cannot notify a phone app",
+     .advice = "Notifications wait for up to a day. Check push.apps, the clock and the network.",
+     .forgotten_after = seconds(1'800)},  // A device's retries are up to 15 minutes apart.
 });
 
 class DependencyHealth {

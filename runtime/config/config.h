@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/base/bounds.h"
+#include "runtime/config/push_app_config.h"
 
 namespace chasqui {
 
@@ -109,6 +110,7 @@ struct Config {
 
   bool push_enabled = true;
   std::string push_contact;  // empty: the first of http_public
+  std::vector<PushAppConfig> push_apps;
 
   bool link_previews_enabled = false;
   std::vector<std::string> link_previews_allow;

@@ -7,6 +7,7 @@
 #include "core/base/text.h"
 #include "net/peer/peer_hello.h"
 #include "runtime/config/cluster_config.h"
+#include "runtime/config/push_app_keys.h"
 
 namespace chasqui {
 
@@ -391,6 +392,11 @@ const std::vector<KeyRow>& config_key_rows() {
                  "Address at which push services can contact you, such as \"mailto:admin@example.org\" or an HTTPS "
                  "URL. If empty, the first URL of http.public is used.",
                  &Config::push_contact),
+      KeyRow{"push.apps",
+             "Your own phone apps, each as a table [push.apps.NAME] with its APNs or FCM credentials. This is "
+             "experimental.",
+             read_push_apps, push_apps_text}
+          .same_presence(),
       bool_row("link_previews.enabled",
                "Fetch the title, description and image of a link for the user who is about to send it.",
                &Config::link_previews_enabled)

@@ -146,14 +146,17 @@ absl::StatusOr<std::unique_ptr<Integrations>> Integrations::open(const Config& c
         "Safari and iOS may get no push notifications: set push.contact to a public mailto: or https:// address",
         {{"contact", contact}});
   }
-  return std::make_unique<Integrations>(config, std::move(sender), std::move(oidc));
+  absl::StatusOr<std::vector<PushApp>> apps = open_push_apps(config.push_apps);
+  if (!apps.ok()) return apps.status();
+  return std::make_unique<Integrations>(config, std::move(sender), std::move(oidc), *std::move(apps));
 }
 
-Integrations::Integrations(const Config& config, outbound::SenderConfig sender, outbound::OidcConfig oidc)
+Integrations::Integrations(const Config& config, outbound::SenderConfig sender, outbound::OidcConfig oidc,
+                           std::vector<PushApp> apps)
     : sender_(std::move(sender)),
       oidc_client_secret_(oidc.client_secret),
       oidc_(std::move(oidc), sender_),
-      push_(sender_, configured_push_contact(config), config.http_public),
+      push_(sender_, configured_push_contact(config), config.http_public, std::move(apps)),
       previewer_({config.link_previews_allow, config.outbound_ca, config.outbound_proxy},
                  config.link_previews_user_agent),
       origins_(config.http_public),

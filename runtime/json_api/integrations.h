@@ -34,15 +34,20 @@ class Integrations {
   // Checks the configuration of these services and reads the client secret. It contacts nobody.
   [[nodiscard]] static absl::StatusOr<std::unique_ptr<Integrations>> open(const Config& config);
 
-  Integrations(const Config& config, outbound::SenderConfig sender, outbound::OidcConfig oidc);
+  Integrations(const Config& config, outbound::SenderConfig sender, outbound::OidcConfig oidc,
+               std::vector<PushApp> apps);
   ~Integrations() { sender_.stop(); }
 
   // Thread-safe. `request` is a serialized api.ExternalRequest.
   // Unless `silence` is empty, webhooks and pushes fail with that reason.
   void run(const std::string& request, const std::string& silence, const HealthSource& health, const Done& done);
 
-  // Records the outcomes of requests to the sign-on provider in `health`, which outlives this object. Call it first.
-  void report_to(DependencyHealth& health) { health_ = &health; }
+  // Records the outcomes of requests to the sign-on provider, APNs and FCM in `health`, which outlives this object.
+  // Call it first.
+  void report_to(DependencyHealth& health) {
+    health_ = &health;
+    push_.report_to(health);
+  }
   // Contacts the sign-on provider, unless there is none or the last probe is still running.
   void probe_sign_on();
 

@@ -40,7 +40,7 @@ constexpr Figure all_figures[] = {
      "1 while this node passes `/readyz/node`, even if some shards have no leader."},
     {"chasqui_dependency_failing", MetricType::Gauge, "dependency_failing", 1, "dependency",
      "1 while a [dependency keeps failing](../operating/troubleshooting.md#a-dependency-keeps-failing): log, "
-     "attachments, sign_on, link or majority."},
+     "attachments, sign_on, link, majority or app_push."},
     {"chasqui_uptime_seconds", MetricType::Gauge, "uptime_ms", ms, "", "Time since the process started."},
     {"chasqui_sessions", MetricType::Gauge, "sessions", 1, "", "Number of connected client sessions."},
     {"chasqui_accepted_seconds", MetricType::Histogram, "accepted_ms", ms, "",

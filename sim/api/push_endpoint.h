@@ -1,4 +1,5 @@
 // The URL of a simulated push endpoint names its behaviour and its device: "https://push.example/KIND/DEVICE/NUMBER".
+// Some are a phone app's, and begin with "app://" instead.
 #pragma once
 
 #include <cstdint>
@@ -29,8 +30,8 @@ struct PushEndpoint {
   }
   // `number` counts the endpoints of one device. Device IDs repeat among users, so different users share URLs.
   [[nodiscard]] std::string url(std::uint64_t number) const {
-    return absl::StrCat("https://push.example/", std::string(1, static_cast<char>(kind)), "/", device.value(), "/",
-                        number);
+    return absl::StrCat(number % 3 == 2 ? "app://phone/" : "https://push.example/",
+                        std::string(1, static_cast<char>(kind)), "/", device.value(), "/", number);
   }
 
   Kind kind = Kind::Dead;

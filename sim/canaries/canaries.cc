@@ -620,6 +620,7 @@ constexpr Canary all_canaries[] = {
      "cluster",
      true},
     {992, "passive_flag_stays", "a restored member stays passive, so the group's ticks ignore them", {80, 70}, ""},
+    {993, "push_to_the_previous_login", "a phone's token stays with each login that has registered it", {51}, "push"},
     {360, "leaver_not_flagged", "existing conversations do not notice a suspension or a deletion", {60}, ""},
     {362, "retry_not_replayed", "a retry with an Idempotency-Key fails once its recipient is deleted", {60}, ""},
 };

@@ -27,6 +27,7 @@ void Restores::check_record(const Key& key) {
     case ResolvedReports:
       return expect_as_in(newest(key.shard), key, "an audit entry, invitation, identity or report is lost or outdated");
     case Embedded: return expect_as_in(newest(key.shard), key, "an application's ID names an outdated account");
+    case PushTokens: return expect_as_in(newest(key.shard), key, "the owner of a phone's token is outdated");
     case Issued: return expect_as_in(newest(key.shard), key, "the list of an issuer's grants is outdated");
     case GroupRules: return expect_as_in(newest(key.shard), key, "a default group or a claim's group is outdated");
     case Work:

@@ -62,6 +62,10 @@ void Pushes::check_chat(UserId user, const Target& target, const api::SetPushReq
 
   const bool is_settled = target.changed_at < decided.at;
   require(!is_settled || used.endpoint() == target.url, subject, "after the subscription had ended");
+  const std::optional<Time> displaced =
+      displaced_at(user, PushEndpoint::parse(used.endpoint()).device, used.endpoint());
+  require(!displaced || *displaced >= decided.at || has_clock_jumped_, subject,
+          "on a phone that another login has registered since");
   if (!used.previews() || (is_settled && !target.previews))
     require(!chat.has_text() && !chat.has_sender() && !chat.has_sender_handle() && !chat.has_title(), subject,
             "with a preview although previews are off");

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/digest.h"
+#include "core/base/keys.h"
 #include "sim/api/push_endpoint.h"
 #include "sim/virtual_node.h"
 
@@ -38,14 +40,19 @@ void Pushes::committed(const LoggedCommand& command, const EntryCommitted& entry
   if (const auto* send = std::get_if<LoggedSend>(&command)) return follow_messages(send->conversation);
   if (const auto* notice = std::get_if<LoggedNotice>(&command)) return follow_index(*notice);
   if (const auto* account = std::get_if<LoggedAccount>(&command)) return follow_subscriptions(account->user);
-  if (std::holds_alternative<LoggedTransaction>(command))
+  if (const auto* logged = std::get_if<LoggedTransaction>(&command)) {
+    follow_token_owners(logged->transaction);
     return follow_subscriptions(UserId(change_in(command).user()));
+  }
   if (const auto* set = std::get_if<LoggedSubscription>(&command)) {
     const UserId user(set->command.user());
     subscribers_[user].shard = entry.entry.shard;
     Target& target = subscribers_[user].targets[DeviceId(set->command.device())];
     if (!set->command.has_subscription()) target.due.clear();
-    committed_urls_.emplace(user, set->command.subscription().endpoint());
+    const std::string& url = set->command.subscription().endpoint();
+    committed_urls_.emplace(user, url);
+    require(!url.starts_with("app://") || token_owners_.contains(std::string(view(blake2b_256(url)))),
+            absl::StrCat("user ", user.value()), "has subscribed with an app's token that nobody owns");
     follow_subscriptions(user);
   } else if (const auto* result = std::get_if<LoggedPushResult>(&command)) {
     const UserId user(result->command.user());
@@ -53,8 +60,9 @@ void Pushes::committed(const LoggedCommand& command, const EntryCommitted& entry
     Target& target = subscribers_[user].targets[device];
     require(target.changed_at.has_value(), target_name(user, device), "has a push command but has never subscribed");
     if (result->command.outcome() != log::FinishPush::GONE || result->command.generation() != target.generation) return;
-    require(has_clock_jumped_ || PushEndpoint::parse(target.url).kind == PushEndpoint::Kind::Gone,
-            target_name(user, device), "lost its subscription although its endpoint is not gone");
+    require(
+        has_clock_jumped_ || target.was_displaced || PushEndpoint::parse(target.url).kind == PushEndpoint::Kind::Gone,
+        target_name(user, device), "lost its subscription although its endpoint is not gone");
     target.due.clear();
     follow_subscriptions(user);
   } else {
@@ -112,6 +120,9 @@ void Pushes::follow_subscriptions(UserId user) {
     const state::PushSubscription* found = accounts_.subscription(user, id);
     const auto& push = found != nullptr ? *found : state::PushSubscription::default_instance();
     if (push.generation() == target.generation && push.previews() == target.previews) continue;
+    if (push.generation() != target.generation)
+      target.was_displaced = displaced_at(user, id, push.endpoint()).has_value();
+    if (target.was_displaced) target.due.clear();
     target.url = push.endpoint();
     target.generation = push.generation();
     target.previews = push.previews();
@@ -119,6 +130,29 @@ void Pushes::follow_subscriptions(UserId user) {
     target.changed_at = now_;
     if (found == nullptr) target.due.clear();
   }
+}
+
+void Pushes::follow_token_owners(const log::Transaction& transaction) {
+  for (const log::RecordWrite& write : transaction.writes()) {
+    records::Record record;
+    if (!record.ParseFromString(write.value()) || !record.has_push_token_owner()) continue;
+    const records::PushTokenOwner& owner = record.push_token_owner();
+    token_owners_[keys::parse(write.key()).value().name] = {UserId(owner.user()), DeviceId(owner.device()), now_};
+    for (auto& [user, subscriber] : subscribers_) {
+      for (auto& [id, target] : subscriber.targets) {
+        if (!displaced_at(user, id, target.url)) continue;
+        target.was_displaced = true;
+        target.due.clear();
+      }
+    }
+  }
+}
+
+std::optional<Time> Pushes::displaced_at(UserId user, DeviceId device, const std::string& url) const {
+  const auto owner = token_owners_.find(std::string(view(blake2b_256(url))));
+  if (owner == token_owners_.end() || (owner->second.user == user && owner->second.device == device))
+    return std::nullopt;
+  return owner->second.since;
 }
 
 void Pushes::follow_messages(const ConversationId& conversation) {
@@ -176,7 +210,8 @@ void Pushes::add_due(UserId user, const ConversationId& conversation, Seq seq) {
   for (auto& [id, target] : subscribers_.at(user).targets) {
     const Time report_delay_max = target.is_prompt ? second : 60 * second;
     const bool may_be_active = target.active_at && now_ < *target.active_at + report_delay_max;
-    if (!target.url.empty() && !may_be_active) target.due.push_back({conversation, seq, now_});
+    if (!target.url.empty() && !may_be_active && !displaced_at(user, id, target.url))
+      target.due.push_back({conversation, seq, now_});
   }
 }
 

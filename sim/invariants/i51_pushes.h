@@ -7,6 +7,8 @@
 // A reaction is due for the author of its message. A push about a message or a join request of that chat also covers
 // it.
 //
+// A phone app's endpoint belongs to the login that has registered it last. Nothing is due or allowed for the others.
+//
 // The server decides some time before it sends. A push is therefore forbidden only by a change that was committed
 // before the decision can have begun: before the user's index listed the message, or before the node's previous push to
 // that device.
@@ -47,6 +49,7 @@ class Pushes : public ApiInvariant {
     std::optional<Time> active_at;   // of its last report of activity
     bool is_active = false;
     std::tuple<std::uint32_t, SessionId, std::uint64_t> report;  // its node, session and request
+    bool was_displaced = false;  // Another login has owned its endpoint since it subscribed.
     std::vector<Due> due;
     std::map<std::uint32_t, Sender> senders;  // by node
   };
@@ -70,6 +73,9 @@ class Pushes : public ApiInvariant {
   void observed(const Fact& fact) override;
   void follow_preferences(const LoggedCommand& command);
   void follow_subscriptions(UserId user);
+  void follow_token_owners(const log::Transaction& transaction);
+  // When another login took the target's endpoint, if that login or a third one still owns it.
+  [[nodiscard]] std::optional<Time> displaced_at(UserId user, DeviceId device, const std::string& url) const;
   void follow_messages(const ConversationId& conversation);
   void follow_index(const LoggedNotice& notice);
   void follow_attention(const FrameTaken& taken);
@@ -107,6 +113,12 @@ class Pushes : public ApiInvariant {
   std::map<ConversationId, Seq> followed_;  // follow_messages() has seen the events up to here
   std::set<std::pair<UserId, ConversationId>> invited_;
   std::set<std::pair<UserId, std::string>> committed_urls_;
+  struct TokenOwner {
+    UserId user;
+    DeviceId device;
+    Time since = 0;
+  };
+  std::map<std::string, TokenOwner> token_owners_;  // by the hash of the endpoint
   std::map<UserId, std::string> public_keys_;
   bool has_clock_frozen_ = false;
 };

@@ -15,8 +15,8 @@
 namespace chasqui::api {
 namespace {
 
-constexpr std::array<Table, 5> expiring_tables{Table::Requests, Table::FileGrants, Table::Invitations, Table::Issued,
-                                               Table::ResolvedReports};
+constexpr std::array<Table, 6> expiring_tables{Table::Requests, Table::FileGrants,      Table::Invitations,
+                                               Table::Issued,   Table::ResolvedReports, Table::PushTokens};
 
 Task<> check_erasure_on_clients(Call& call, const Retention& request) {
   if (!request.erase_on_clients()) co_return;

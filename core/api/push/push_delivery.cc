@@ -7,6 +7,7 @@
 #include "core/api/entry_points.h"
 #include "core/api/handlers.h"
 #include "core/api/issuers.h"
+#include "core/api/push/app_tokens.h"
 #include "core/api/push/push.h"
 #include "core/api/push/quiet.h"
 #include "core/api/rows.h"
@@ -163,6 +164,15 @@ Task<ExternalResponse> send_push(Call& call, PushMessage message, log::FinishPus
   const state::PushSubscription stored = decode<state::Device>(rows[device_key]).push();
   if (stored.generation() != finish.generation() || stored.previews() != call.token.push().previews())
     co_await call.fail(client::ABORTED, "the push subscription has just changed: try again");
+
+  const bool is_taken = co_await is_token_taken(call, DeviceId(finish.device()), stored.endpoint());
+  if (is_taken) {
+    finish.set_outcome(log::FinishPush::GONE);
+    ExternalResponse gone;
+    gone.mutable_push()->set_outcome(PushResult::GONE);
+    gone.mutable_push()->set_error("another login has registered this token: subscribe again");
+    co_return gone;
+  }
 
   ExternalRequest work;
   ExternalRequest::Push& push = *work.mutable_push();

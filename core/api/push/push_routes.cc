@@ -1,9 +1,13 @@
 // The routes with which a device subscribes to push notifications and tests them.
 
+#include <algorithm>
+#include <string_view>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "core/api/field_limits.h"
 #include "core/api/handlers.h"
+#include "core/api/push/app_tokens.h"
 #include "core/api/push/push.h"
 #include "core/api/rows.h"
 #include "core/shard/push_queue.h"
@@ -50,6 +54,10 @@ Task<> store_subscription(Call& call, const state::PushSubscription* subscriptio
   co_await call.ask(std::move(query));
 }
 
+bool is_hexadecimal_token(std::string_view endpoint) {
+  return std::ranges::all_of(endpoint.substr(endpoint.rfind('/') + 1), absl::ascii_isxdigit);
+}
+
 // Clients repeat their subscription at every start. An unchanged one is rewritten only weekly.
 bool is_current(const Call& call, const state::PushSubscription& wanted) {
   constexpr std::int64_t week_ms = 604'800'000;
@@ -88,6 +96,9 @@ Task<> set_push(Call& call, const SetPushRequest& request, Empty&) {
   for (std::string* pasted :
        {trimmed.mutable_endpoint(), trimmed.mutable_keys()->mutable_p256dh(), trimmed.mutable_keys()->mutable_auth()})
     absl::StripAsciiWhitespace(pasted);
+  // A token has one spelling, so that it has one owner.
+  if (is_app_endpoint(trimmed.endpoint()) && is_hexadecimal_token(trimmed.endpoint()))
+    absl::AsciiStrToLower(trimmed.mutable_endpoint());
   state::PushSubscription wanted;
   wanted.set_endpoint(trimmed.endpoint());
   wanted.set_p256dh(trimmed.keys().p256dh());
@@ -96,11 +107,13 @@ Task<> set_push(Call& call, const SetPushRequest& request, Empty&) {
   wanted.set_generic_text(request.generic_text());
   wanted.set_origin(request.has_origin() ? request.origin() : call.input.base_url);
   co_await check_size(call, "origin", wanted.origin(), push_origin_bytes_max);  // it may come from a header
-  if (is_current(call, wanted)) co_return;
+  const bool is_taken = co_await is_token_taken(call, calling_device(call), wanted.endpoint());
+  if (!is_taken && is_current(call, wanted)) co_return;
 
   co_await charge_setting(call);
   co_await external(call, work);
   co_await vapid_public_key(call);
+  co_await take_token(call, calling_device(call), wanted.endpoint());
   co_await store_subscription(call, &wanted);
 }
 

@@ -140,6 +140,27 @@ TEST_F(PushDelivery, an_expired_login_gets_no_text_and_only_until_its_period_or_
   }
 }
 
+TEST_F(PushDelivery, a_phones_token_serves_only_the_login_that_has_registered_it_last) {
+  const Login carla = world.provision("carla");
+  ask(carla, send_message, "to: 'ana' text: 'hello'");
+  const auto subscribe = [&](const Login& login, const std::string& token) {
+    ask(login, set_push, "endpoint: 'app://ios/" + token + "' keys { p256dh: 'p' auth: 'a' }");
+  };
+  const auto notified = [&] {
+    pushes.clear();
+    for (const std::string to : {"beto", "carla"}) ask(ana, send_message, "to: '" + to + "' text: 'hi'");
+    world.run_for(seconds(5));
+    return pushes.size() == 1 ? UserId(pushes[0].user()) : UserId();
+  };
+  subscribe(beto, "00ff");
+  subscribe(carla, "00FF");
+  subscribe(beto, "00ff");  // His subscription is unchanged, and must take the token back all the same.
+  EXPECT_EQ(notified(), beto.user);
+  subscribe(carla, "00ff");
+  EXPECT_EQ(notified(), carla.user);
+  EXPECT_FALSE(body<api::PushStatus>(call(world, &beto, get_push, "")).is_subscribed());
+}
+
 TEST_F(PushDelivery, a_conversation_whose_shard_is_down_waits_without_blocking_the_others) {
   const auto shard_with = [&](const Login& other) {
     return shard_of(ConversationId::direct(other.user, beto.user), world.shards());

@@ -2,9 +2,11 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/api/push/app_tokens.h"
 #include "net/clock.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/outbound/url.h"
+#include "runtime/services/push/app_push.h"
 #include "runtime/services/push/push_payload.h"
 #include "runtime/services/push/push_response.h"
 
@@ -35,8 +37,13 @@ struct PushSender::Attempt {
   bool is_shortened = false;  // The service has refused the full push as too large.
 };
 
-PushSender::PushSender(outbound::HttpSender& http, std::string contact, std::vector<std::string> origins)
-    : http_(http), contact_(std::move(contact)), origins_(std::move(origins)), worker_(1, kPushJobsMax) {}
+PushSender::PushSender(outbound::HttpSender& http, std::string contact, std::vector<std::string> origins,
+                       std::vector<PushApp> apps)
+    : http_(http),
+      contact_(std::move(contact)),
+      origins_(std::move(origins)),
+      apps_(std::move(apps)),
+      worker_(1, kPushJobsMax) {}
 
 void PushSender::generate_key(const Done& done) {
   const bool is_queued = worker_.submit([done] {
@@ -52,6 +59,11 @@ void PushSender::generate_key(const Done& done) {
 
 void PushSender::check(api::SetPushRequest subscription, const Done& done, bool is_for_guest) {
   const bool is_queued = worker_.submit([this, subscription = std::move(subscription), done, is_for_guest] {
+    if (api::is_app_endpoint(subscription.endpoint())) {
+      absl::Status status = find_app_target(apps_, subscription).status();
+      status.Update(click_origin(subscription.origin(), origins_).status());
+      return status.ok() ? done(api::ExternalResponse()) : done(status);
+    }
     absl::Status status = http_.check_url(subscription.endpoint(), is_for_guest);
     if (!status.ok()) return done(absl::InvalidArgumentError(absl::StrCat("endpoint: ", status.message())));
     status = outbound::parse_subscription_keys(subscription.keys().p256dh(), subscription.keys().auth()).status();
@@ -68,6 +80,7 @@ void PushSender::send(api::ExternalRequest::Push push, const Done& done, bool is
 
 void PushSender::submit(const std::shared_ptr<Attempt>& attempt) {
   const bool is_queued = worker_.submit([this, attempt] {
+    if (api::is_app_endpoint(attempt->push.subscription().endpoint())) return send_to_app(attempt);
     auto request = build_request(*attempt);
     if (!request.ok()) return finish(*attempt, request.status());
     const bool can_shorten = !attempt->is_shortened &&
@@ -83,9 +96,58 @@ void PushSender::submit(const std::shared_ptr<Attempt>& attempt) {
 }
 
 void PushSender::finish(const Attempt& attempt, const absl::StatusOr<outbound::Response>& sent) {
-  api::ExternalResponse response = push_response(sent, attempt.contact);
+  respond(attempt, push_response(sent, attempt.contact));
+}
+
+void PushSender::respond(const Attempt& attempt, api::ExternalResponse response) {
   ++attempts_.at(static_cast<std::size_t>(response.push().outcome()));
   attempt.done(std::move(response));
+}
+
+void PushSender::send_to_app(const std::shared_ptr<Attempt>& attempt) {
+  const absl::StatusOr<AppTarget> target = find_app_target(apps_, attempt->push.subscription());
+  if (!target.ok()) return fail_for_app(*attempt, nullptr, target.status());
+  const PushApp& app = *target->app;
+  const std::string origin = click_origin(attempt->push.subscription().origin(), origins_).value_or("");
+  auto push =
+      compose_app_push(*target, attempt->push, origin,
+                       attempt->is_shortened ? outbound::kPushPaddingStepBytes : outbound::kPushPlaintextBytesMax);
+  if (!push.ok()) return fail_for_app(*attempt, &app, push.status());
+  push->lifetime_s = lifetime_s(attempt->push.message());
+  const std::int64_t now_s = now().wall.ms / 1'000;
+  const auto authorized = [this, attempt, &app, request = app.service->request(*push, now_s)](
+                              const absl::StatusOr<std::string>& authorization) {
+    if (!authorization.ok()) return fail_for_app(*attempt, &app, authorization.status());
+    outbound::Request signed_request = request;
+    signed_request.headers.emplace_back("Authorization", *authorization);
+    signed_request.lane = outbound::Lane::Push;  // It is not trusted, because that would rule out HTTP/2.
+    http_.send(std::move(signed_request), [this, attempt, &app](const absl::StatusOr<outbound::Response>& sent) {
+      sent.ok() ? on_app_response(attempt, app, *sent) : fail_for_app(*attempt, &app, sent.status());
+    });
+  };
+  app.service->authorize(http_, now_s, authorized);
+}
+
+void PushSender::on_app_response(const std::shared_ptr<Attempt>& attempt, const PushApp& app,
+                                 const outbound::Response& sent) {
+  using enum AppVerdict::Kind;
+  const AppVerdict verdict = app.service->judge(sent, now().wall.ms / 1'000);
+  if (verdict.kind == TooLarge && !std::exchange(attempt->is_shortened, true)) return submit(attempt);
+  api::ExternalResponse response = app_push_response(app, sent, verdict);
+  record(&app, verdict.kind == Failed || verdict.kind == TooLarge ? absl::UnavailableError(response.push().error())
+                                                                  : absl::OkStatus());
+  respond(*attempt, std::move(response));
+}
+
+// The operator can mend each of these causes, so the push is retried.
+void PushSender::fail_for_app(const Attempt& attempt, const PushApp* app, const absl::Status& why) {
+  record(app, why);
+  finish(attempt, absl::UnavailableError(why.message()));
+}
+
+void PushSender::record(const PushApp* app, const absl::Status& outcome) {
+  const std::size_t part = app == nullptr ? apps_.size() : static_cast<std::size_t>(app - apps_.data());
+  if (health_ != nullptr) health_->record(Dependency::AppPush, outcome, now().mono, part);
 }
 
 boost::json::object PushSender::attempts() const {

@@ -1,4 +1,5 @@
-// Encrypts push messages and hands them to push services (RFC 8030). The core decides what to send and when to retry.
+// Encrypts push messages and hands them to push services (RFC 8030), APNs or FCM. The core decides what to send and
+// when to retry.
 //
 // It is thread-safe, and all cryptography runs on its own thread. Errors never contain an endpoint's path, which is a
 // secret. push_response.h describes what they quote of a response.
@@ -13,8 +14,10 @@
 #include <vector>
 
 #include "proto/api.pb.h"
+#include "runtime/base/dependency_health.h"
 #include "runtime/base/worker.h"
 #include "runtime/outbound/http_sender.h"
+#include "runtime/services/push/app_service.h"
 #include "runtime/services/push/vapid.h"
 
 namespace chasqui {
@@ -26,7 +29,11 @@ class PushSender {
 
   // `http` must outlive this object, and must be stopped before this object is destroyed. `contact` is the VAPID
   // subject; if it is empty, each subscription's origin is used. `origins` is http.public.
-  PushSender(outbound::HttpSender& http, std::string contact, std::vector<std::string> origins);
+  PushSender(outbound::HttpSender& http, std::string contact, std::vector<std::string> origins,
+             std::vector<PushApp> apps = {});
+
+  // Records each app's outcomes in `health`, which outlives this object. Call it before the first push.
+  void report_to(DependencyHealth& health) { health_ = &health; }
 
   // Responds with a new VAPID key.
   void generate_key(const Done& done);
@@ -44,10 +51,18 @@ class PushSender {
   void submit(const std::shared_ptr<Attempt>& attempt);
   [[nodiscard]] absl::StatusOr<outbound::Request> build_request(Attempt& attempt);
   void finish(const Attempt& attempt, const absl::StatusOr<outbound::Response>& sent);
+  void respond(const Attempt& attempt, api::ExternalResponse response);
+
+  void send_to_app(const std::shared_ptr<Attempt>& attempt);
+  void on_app_response(const std::shared_ptr<Attempt>& attempt, const PushApp& app, const outbound::Response& sent);
+  void fail_for_app(const Attempt& attempt, const PushApp* app, const absl::Status& why);
+  void record(const PushApp* app, const absl::Status& outcome);
 
   outbound::HttpSender& http_;
   const std::string contact_;
   const std::vector<std::string> origins_;
+  const std::vector<PushApp> apps_;
+  DependencyHealth* health_ = nullptr;
   std::array<std::atomic<std::uint64_t>, api::PushResult::Outcome_ARRAYSIZE> attempts_{};
   outbound::VapidTokens tokens_;  // Used only by the worker.
   Worker worker_;                 // Declared last, so that it stops before the other members are destroyed.
