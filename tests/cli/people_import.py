@@ -210,9 +210,11 @@ luis,luis@example.com,Single-Channel Guest,0,0,0,U4,Luis,,
 olga,olga@example.org,On leave,0,0,0,U5,Olga,,
 """
     for content, people, notices in [
-        (google, [("jose.munoz", "José Muñoz", "Jose.Munoz@example.org"), ("jo_ost", "Jo Øst", "jo@example.org")], ["deactivated people: 1 (row 4)"]),
+        (google, [("jose.munoz", "José Muñoz", "Jose.Munoz@example.org"), ("jo_ost", "Jo Øst", "jo@example.org")],
+         ["deactivated people: 1 (row 4)"]),
         (ENTRA, [("cpaz", "Carla Paz", "carla@example.org")], ["deactivated people: 1", "external guests: 2 (rows 4, 5)"]),
-        (slack, [("ines_b", "Inés Bravo", "ines@example.org"), ("invited", "invited", "invited@example.org"), ("olga", "Olga", "olga@example.org")],
+        (slack, [("ines_b", "Inés Bravo", "ines@example.org"), ("invited", "invited", "invited@example.org"),
+                 ("olga", "Olga", "olga@example.org")],
          ["bots: 1", "external guests: 1", '"On leave" (1)']),
         ("Email,Name,Surname\nPia <pia@example.org>,Pia,Rey", [("pia", "Pia Rey", "pia@example.org")], []),
     ]:
@@ -247,12 +249,14 @@ def a_later_export_tells_a_namesake_from_the_same_person(site: Organization) -> 
     site.open()
     run_import(site, "email,name\nkim.wu@example.org,Kim Wu\nal@example.org,Al Roy")
     rows, errors = run_import(site, "email,name\nkim.wu@example.com,Kim Wu\nAL@example.org,Al Diaz", "--new-links", code=1)
-    assert [(row["status"], row["username"], bool(row["link"])) for row in rows] == [("failed", "kim.wu", False), ("no_password", "al_roy", True)]
+    outcomes = [(row["status"], row["username"], bool(row["link"])) for row in rows]
+    assert outcomes == [("failed", "kim.wu", False), ("no_password", "al_roy", True)]
     assert "another address" in errors
     rows, _ = run_import(site, "email,name\nkim.wu@example.com,Kim Wu\nkim.wu@example.org,Kim Wu", code=1)
     assert column(rows, "status") == ["failed", "no_password"]
     rows, _ = run_import(site, "username,email,status,fullname\nkwu,kim.wu@example.org,Member,Kim Wu\njoker,j@example.org,Member,=1+1")
-    assert [(row["status"], row["username"], row["name"]) for row in rows] == [("no_password", "kim.wu", "Kim Wu"), ("created", "joker", "joker")]
+    outcomes = [(row["status"], row["username"], row["name"]) for row in rows]
+    assert outcomes == [("no_password", "kim.wu", "Kim Wu"), ("created", "joker", "joker")]
 
 
 def absurd_files() -> list[tuple[str, str]]:

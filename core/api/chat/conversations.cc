@@ -79,7 +79,7 @@ void describe_link(const client::GroupLink& link, GroupLink& out) {
   out.mutable_by()->set_id(link.by());
 }
 
-void describe_creation(const ManagedGroupRow& group, Accepted& response) {
+void describe_creation(const ExternalGroup& group, Accepted& response) {
   client::Accepted first;
   first.set_seq(1);
   first.set_time_ms(group.row.created_ms());
@@ -91,7 +91,7 @@ void describe_creation(const ManagedGroupRow& group, Accepted& response) {
 Task<> find_created_group(Call& call, client::Error failure) {
   if (failure.code() != client::FAILED_PRECONDITION) co_await call.fail(failure);
   const auto& request = static_cast<const CreateGroupRequest&>(*call.input.request);
-  const ManagedGroupRow group = co_await find_external_group(call, request.external_id());
+  const ExternalGroup group = co_await find_external_group(call, request.external_id());
   if (!group.exists()) co_await call.fail(failure);
   describe_creation(group, static_cast<Accepted&>(*call.response));
 }
@@ -100,9 +100,9 @@ Task<> find_created_group(Call& call, client::Error failure) {
 
 Task<> create_group(Call& call, const CreateGroupRequest& request, Accepted& response) {
   if (request.has_external_id() || request.has_data()) co_await require_application_level(call);
-  ManagedGroupRow group{new_group_id(call), {}};
+  ExternalGroup group{new_group_id(call), {}};
   if (request.has_external_id()) {
-    ManagedGroupRow found = co_await find_external_group(call, request.external_id());
+    ExternalGroup found = co_await find_external_group(call, request.external_id());
     group = std::move(found);
     call.recovery = find_created_group;
   }
@@ -124,7 +124,7 @@ Task<> create_group(Call& call, const CreateGroupRequest& request, Accepted& res
 }
 
 Task<> find_group(Call& call, const FindGroupRequest& request, Group& response) {
-  const ManagedGroupRow group = co_await find_external_group(call, request.external_id());
+  const ExternalGroup group = co_await find_external_group(call, request.external_id());
   if (!group.exists())
     co_await call.fail(client::NOT_FOUND, "you have no group with this external_id: create it with POST /v1/groups");
   ConversationRequest by_id;

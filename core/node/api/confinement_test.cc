@@ -136,7 +136,7 @@ TEST_F(Confinement, a_guest_with_many_groups_finds_the_members_of_each_and_nobod
   for (int i = 0; i < 4; ++i) {
     const std::string handle = absl::StrCat("buyer", i);
     world.provision(handle);
-    add_group(handle + "', '" + own);
+    add_group(absl::StrCat(handle, "', '", own));
     for (int j = 0; j < 40; ++j) add_group(handle);
     for (int j = 0; j < 20; ++j) add_group(own);
   }

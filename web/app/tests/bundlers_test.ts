@@ -42,8 +42,10 @@ const files = {
     const token = async () => (await (await fetch('/chat-token', { method: 'POST' })).json()).token;
     export default function Page() {
       const [chat, setChat] = useState();
-      useEffect(() => void Account.loginEmbedded({ server, token }).then((account) => account.conversation(id)).then(setChat), []);
-      return <main><chasqui-chat server={server} token-url="/chat-token" conversation={id} />{chat && <Messages conversation={chat} />}</main>;
+      const open = async () => (await Account.loginEmbedded({ server, token })).conversation(id);
+      useEffect(() => void open().then(setChat), []);
+      return <main><chasqui-chat server={server} token-url="/chat-token" conversation={id} />
+        {chat && <Messages conversation={chat} />}</main>;
     }`,
   'app/layout.jsx':
     'export default function Layout({ children }) { return <html lang="en"><body>{children}</body></html>; }',

@@ -1,6 +1,6 @@
 // Logs an element in. Elements that get tokens of the same guest share one account.
 //
-// An element that appears later asks for a token of its own, because only a token says who the application's user is by now.
+// An element that appears later asks for a token of its own, because the application's user may have changed.
 import { Account, ChasquiError, type TokenProvider } from '@chasqui/client';
 
 import { loadClient } from '../client.js';

@@ -1,4 +1,4 @@
-// The list of guests who have subscribed to pushes in this browser. It has its own database, which outlives their stores.
+// The guests who have subscribed to pushes in this browser. The list has a database that outlives their stores.
 import { Database, result } from './database.js';
 import type { Subscriber } from '../platform.js';
 
