@@ -24,7 +24,7 @@ chasqui_fuzz(peer_hello SOURCES peer_hello_fuzz.cc ${CMAKE_SOURCE_DIR}/net/peer/
 find_package(tomlplusplus REQUIRED)
 set(readers runtime/config/config.cc runtime/config/config_check.cc runtime/config/config_text.cc runtime/config/cluster_config.cc
   runtime/config/limits_text.cc runtime/config/object_config.cc runtime/config/s3_address.cc net/address.cc net/peer/peer_address.cc
-  net/peer/peer_name.cc runtime/config/config_keys.cc net/http/trusted_proxies.cc)
+  net/peer/peer_name.cc runtime/config/config_keys.cc runtime/config/push_app_keys.cc net/http/trusted_proxies.cc)
 list(TRANSFORM readers PREPEND ${CMAKE_SOURCE_DIR}/)
 chasqui_fuzz(config SOURCES config_fuzz.cc ${readers}
   DEPS proto core_base absl::status absl::statusor absl::strings Threads::Threads tomlplusplus::tomlplusplus)

@@ -34,6 +34,11 @@ def create_example_files(reader: Reader) -> None:
         create_certificate(f"etc/{name}.pem", f"etc/{name}.key", reader.host)
     for name, lines in (("turn-secret", 1), ("oidc_secret", 1), ("object_store.keys", 2)):
         write_secret(f"etc/{name}", lines)
+    processes.run("openssl", "genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256", "-out", "etc/AuthKey_KEY1234567.p8")
+    processes.run("openssl", "genpkey", "-algorithm", "RSA", "-out", "etc/google.key")
+    account = {"project_id": "chat", "client_email": "push@example.org", "token_uri": "https://oauth.example.org/token"}
+    account["private_key"] = pathlib.Path("etc/google.key").read_text()
+    pathlib.Path("etc/service-account.json").write_text(json.dumps(account))
     os.mkdir("backups")
 
 

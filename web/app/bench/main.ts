@@ -355,6 +355,7 @@ async function reportPhotos(browser: Browser, server: Server): Promise<void> {
 }
 
 async function reportGuestLookups(server: Server): Promise<void> {
+  await measureGuestLookup(server, 5); // This warms the client and the server up.
   const [few, many] = [await measureGuestLookup(server, 50), await measureGuestLookup(server, 500)];
   say("a guest's lookup with 50 chats", `${few.toFixed(2)} ms`);
   say('the same with 500 chats', `${many.toFixed(2)} ms`, 'at most twice that', many <= 2 * few);
