@@ -14,6 +14,7 @@
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/levels.h"
+#include "core/gateway/group_content.h"
 
 namespace chasqui::api {
 namespace {
@@ -106,11 +107,16 @@ Task<> create_group(Call& call, const CreateGroupRequest& request, Accepted& res
     group = std::move(found);
     call.recovery = find_created_group;
   }
-  if (group.exists()) co_return describe_creation(group, response);
   client::Payload payload;
   client::CreateGroup& create = *payload.mutable_change()->mutable_create();
   create.set_title(request.title());
   create.set_description(request.description());
+  if (group.exists()) {
+    // A request is valid or not whatever exists already.
+    const absl::Status status = gateway::check_group_change(payload.change());
+    if (!status.ok()) co_await call.fail(client::INVALID_ARGUMENT, std::string(status.message()));
+    co_return describe_creation(group, response);
+  }
   auto& members = *create.mutable_members();
   co_await resolve_members(call, request.members(), members);
   members.erase(std::remove(members.begin(), members.end(), call.caller.id.value()), members.end());

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { Locator, Page } from 'playwright-core';
 
@@ -179,6 +180,7 @@ test('an_expired_token_is_renewed_once_for_all_tabs', async () => {
   await tab.getByRole('textbox').fill('a draft');
   await until(() => logins >= 4);
   isDown = true;
+  await sleep(6_000); // A renewal that is under way also shows a short disconnection.
   await buyer.reads('No connection');
   await write(buyer.page, 'written without a login');
   await buyer.seesTick('without a login', 'sending');
