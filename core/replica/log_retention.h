@@ -20,7 +20,7 @@ namespace chasqui::replica {
 // For how long entries are retained after their compaction.
 struct RetentionPolicy {
   Duration absent_max{};       // for any replica
-  Duration catching_up_max{};  // for one that responds to this leader while it copies the shard or its log
+  Duration catching_up_max{};  // for one that responds to this leader, even while it copies the shard or its log
 };
 
 class LogRetention {

@@ -11,6 +11,7 @@ namespace {
 
 // A follower that has been silent for longer counts as absent, even if it was catching up.
 constexpr Duration catching_up_silence_max = seconds(30);
+constexpr Duration responsive_within = seconds(2);
 
 }  // namespace
 
@@ -32,7 +33,9 @@ void RaftGroup::for_each_need(Visit visit) const {
     const ReplicaId peer(server.id);
     if (peer == settings_.self) continue;
     const RaftIndex match = match_of(peer);
-    visit({match ? match : inherited_floor_, false});
+    // A follower that responds is not absent. Otherwise, a compaction could make it copy the shard for a few entries.
+    visit({match ? match : inherited_floor_,
+           match && lease_.has_echoed_since(peer, MonoTime{now_.mono.ns - responsive_within.ns})});
     const auto lagging = lagging_.all().find(peer);
     if (lagging != lagging_.all().end())
       visit({lagging->second.position, now_.mono < lagging->second.heard_at + catching_up_silence_max});

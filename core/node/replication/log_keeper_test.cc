@@ -106,6 +106,23 @@ TEST(RetainedLog, a_lost_batch_is_sent_again) {
   EXPECT_EQ(town.taken(), 0U);
 }
 
+TEST(RetainedLog, a_follower_that_responds_needs_no_copy_even_if_nothing_is_retained_for_absent_ones) {
+  Town town(testing::short_logs());
+  const std::size_t leader = town.world.leader_of(town.shard);
+  const std::size_t slow = leader % 3 + 1;
+  const Client client = town.world.connect(leader, town.ana);
+  town.chat(client, 1);
+  town.world.is_dropped = [slow](std::size_t, std::size_t to, const std::string&) { return to == slow; };
+  town.chat(client, 8);
+  town.world.flush(leader);
+  town.world.run_for(milliseconds(100));
+  town.world.is_dropped = nullptr;
+  town.world.run_for(seconds(12));
+  EXPECT_EQ(town.rows(slow), town.rows(leader));
+  EXPECT_EQ(town.world.count_notes(slow, NoteKind::SnapshotTaken), 0U);
+  EXPECT_EQ(town.retained(leader), 0U);
+}
+
 TEST(RetainedLog, a_purge_retains_nothing_while_all_replicas_are_there) {
   Town town;
   town.chat(town.world.connect(1, town.ana), 10);
