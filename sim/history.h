@@ -298,6 +298,10 @@ struct DiskFilled {  // it takes no new content for so long from now on, nor a s
   std::uint32_t node = 0;
   Time length = 0;
 };
+struct StoreStalled {  // It keeps up with a leader, but fetches no backlog for this long.
+  std::uint32_t node = 0;
+  Time length = 0;
+};
 struct EntryCommitted {  // in the order of each shard's log
   std::uint32_t node = 0;
   LoggedEntry entry;
@@ -894,12 +898,12 @@ struct NodeStarted {  // it found its disk in order
 using FactKinds = FlatVariant<
     DeviceJoined, MessageSent, MessageForgotten, AcceptedHeard, RefusalHeard, EventSeen, PhoneCrashed, MarksHeard,
     ReadByPerson, Healed, Settled, NotSettled, AppendHandedOut, AppendDurable, NodeCrashed, AnswerLeft, RequestTaken,
-    RequestAnswered, SessionOver, NodeHindered, DiskFilled, ContractBroken, MarksLeft, JournalReplaced, DeviceGone,
-    RequestAsked, AnswerHeard, ConnectionLost, OperatorStep, HostileJoined, HostileSent, DeviceRevoked, ToldDevice,
-    HistoryAsked, HistoryLeft, ListSeen, EntryCommitted, AuditAsked, AuditAnswered, NodeMeasured, SessionQueued,
-    ConnectTried, TrafficCounted, IdleFrame, NodeStarted, NodeRefused, PathChanged, PathSlowed, EntryLogged,
-    EntryApplied, LeaderSpoke, VoteLeft, ResultLeft, LeadChanged, PeersLinked, RejectionLeft, EventTold, ShardSilenced,
-    StateRotted, ReplicaStopped, ReplicaInstalls, RetentionLimited, DiskSearched, RowsFound, IndexFound,
+    RequestAnswered, SessionOver, NodeHindered, DiskFilled, StoreStalled, ContractBroken, MarksLeft, JournalReplaced,
+    DeviceGone, RequestAsked, AnswerHeard, ConnectionLost, OperatorStep, HostileJoined, HostileSent, DeviceRevoked,
+    ToldDevice, HistoryAsked, HistoryLeft, ListSeen, EntryCommitted, AuditAsked, AuditAnswered, NodeMeasured,
+    SessionQueued, ConnectTried, TrafficCounted, IdleFrame, NodeStarted, NodeRefused, PathChanged, PathSlowed,
+    EntryLogged, EntryApplied, LeaderSpoke, VoteLeft, ResultLeft, LeadChanged, PeersLinked, RejectionLeft, EventTold,
+    ShardSilenced, StateRotted, ReplicaStopped, ReplicaInstalls, RetentionLimited, DiskSearched, RowsFound, IndexFound,
     InvitationListed, HiddenListed, CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed,
     GateListed, PresenceListed, NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound,
     SessionsRegistered, AskRepeated, ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown, TellsLost,

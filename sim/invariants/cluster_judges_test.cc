@@ -407,14 +407,14 @@ TEST(I22, who_takes_its_state_from_another_is_of_no_majority_until_it_has_it) {
 }
 
 TEST(I22, who_comes_back_with_a_full_disk_is_of_no_majority_until_there_is_room) {
-  for (const bool was_away : {true, false}) {
+  for (const auto& [was_away, is_full] : {std::pair{true, true}, {true, false}, {false, true}, {false, false}}) {
     Available judge(three_nodes());
     for (const Fact& fact : all_start()) judge.see(0, fact);
     judge.see(0, leads(0, 1));
     Time at = 20 * second;
     judge.see(at, NodeCrashed{0, {}});
     if (was_away) judge.see(at, NodeCrashed{1, {}});
-    judge.see(at, DiskFilled{1, 60 * second});
+    judge.see(at, is_full ? Fact(DiskFilled{1, 60 * second}) : Fact(StoreStalled{1, 60 * second}));
     pass(judge, at, 1);
     if (was_away) judge.see(at, NodeStarted{1, {}});
     pass(judge, at, 40);

@@ -54,6 +54,11 @@ void Available::see(Time at, const Fact& fact) {
     Node& node = nodes_[filled->node];
     if (node.full_until <= at) node.full_since = at;
     node.full_until = std::max(node.full_until, at + filled->length);
+  } else if (const auto* stalled = fact.get_if<StoreStalled>()) {
+    look(at);
+    Node& node = nodes_[stalled->node];
+    if (node.stalled_until <= at) node.stalled_since = at;
+    node.stalled_until = std::max(node.stalled_until, at + stalled->length);
   } else if (const auto* step = fact.get_if<OperatorStep>()) {
     if (step->step == "pause") pause_at_ = at;
     if (step->step == "stop") nodes_[step->node].is_stopping = true;
@@ -76,6 +81,7 @@ void Available::see(Time at, const Fact& fact) {
     for (Node& node : nodes_) {
       node.paused_until = std::min(node.paused_until, at);
       node.full_until = std::min(node.full_until, at);
+      node.stalled_until = std::min(node.stalled_until, at);
     }
   } else if (const auto* lead = fact.get_if<LeadChanged>()) {
     look(lead->shard, at);
@@ -143,10 +149,14 @@ Time Available::open_since(std::uint32_t from, std::uint32_t to, Time at) const 
 Time Available::together_since(std::uint32_t a, std::uint32_t b, Time at) const {
   if (a == b) return well_since(a, at);
   const Time since = std::max({well_since(a, at), well_since(b, at), open_since(a, b, at), open_since(b, a, at)});
-  // Whose disk fills before it has caught up may need more than the others' logs hold, and has no room for it.
+  // A replica fetches no backlog while its disk is full or its store is stalled. If that began before it had caught up,
+  // it cannot join a majority until the end.
+  const auto outside = [&](Time begin, Time end) {
+    if (since <= begin - settled) return since;
+    return end > at ? never : std::max(since, end);
+  };
   const auto with_room = [&](const Node& node) {
-    if (since <= node.full_since - settled) return since;
-    return node.full_until > at ? never : std::max(since, node.full_until);
+    return std::max(outside(node.full_since, node.full_until), outside(node.stalled_since, node.stalled_until));
   };
   return std::max(with_room(nodes_[a]), with_room(nodes_[b]));
 }

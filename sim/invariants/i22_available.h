@@ -42,6 +42,8 @@ class Available : public Invariant {
     Time paused_until = 0;
     Time full_since = 0;  // its disk; until full_until
     Time full_until = 0;
+    Time stalled_since = 0;  // its store
+    Time stalled_until = 0;
     bool clock_right = true;
     bool is_stopping = false;
     bool is_damaged = false;  // it knows so, and accepts no leadership

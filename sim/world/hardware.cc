@@ -26,6 +26,7 @@ void Hardware::fill_disk(VirtualNode& node, const Item& item) {
   Time& ends = item.object == 2 ? node.behind_until : node.full_until;
   ends = std::max(ends, until);
   if (item.object != 2) see(DiskFilled{node.index, item.length});
+  if (item.object == 2) see(StoreStalled{node.index, item.length});
   // Acks and marks are still taken, and use up what was kept back for them.
   if (item.object == 1) node.no_room_until = std::max(node.no_room_until, until);
   tell_pressure(node);
