@@ -31,6 +31,7 @@ struct AccountPolicy {
   std::vector<std::string> turn_urls = {};  // empty: no calls
   std::string turn_secret = {};
   bool confine_applications = false;  // new ones
+  std::vector<std::string> sso_return_urls = {};
 
   // Logins from before this time have expired. 0: none has.
   [[nodiscard]] std::int64_t expired_before_ms(WallTime now) const {

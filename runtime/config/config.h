@@ -106,6 +106,7 @@ struct Config {
   std::string oidc_username_claim = "preferred_username";
   std::string oidc_required_claim;
   std::string oidc_groups_claim;
+  std::vector<std::string> oidc_return_urls;
   bool oidc_create_accounts = true;
 
   bool push_enabled = true;

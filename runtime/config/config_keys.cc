@@ -146,7 +146,8 @@ const std::vector<KeyRow>& config_key_rows() {
                  &Config::tls_key),
       list_row("http.origins",
                "Origins of other web pages that may connect from a browser (CORS), such as "
-               "\"https://chat.example.org\". Non-browser clients send no origin and are not affected.",
+               "\"https://chat.example.org\". Most other clients send no origin. React Native sends the server's "
+               "own URL, which belongs in http.public.",
                &Config::http_origins)
           .same_value(),
       list_row("http.public",
@@ -381,6 +382,11 @@ const std::vector<KeyRow>& config_key_rows() {
           "Claim that lists a person's groups or roles, such as \"groups\". Administrators can let a group follow "
           "one of its values. If empty, no group follows a claim.",
           &Config::oidc_groups_claim)
+          .same_value("oidc.issuer"),
+      list_row("oidc.return_urls",
+               "URLs of your phone apps, such as \"org.example.chat:/sso\", to which the browser may return after "
+               "single sign-on. Whoever receives such a URL can complete a login that they have started.",
+               &Config::oidc_return_urls)
           .same_value("oidc.issuer"),
       bool_row("oidc.create_accounts",
                "Create an account at an identity's first login, regardless of accounts.registration.",

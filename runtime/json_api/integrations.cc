@@ -14,6 +14,7 @@
 #include "runtime/formats/encoding.h"
 #include "runtime/formats/json_codec.h"
 #include "runtime/services/bots/webhook_signature.h"
+#include "runtime/services/identity/return_urls.h"
 #include "runtime/services/push/time_zones.h"
 
 namespace chasqui {
@@ -95,7 +96,8 @@ AccountPolicy account_policy(const Config& config) {
           .sso_has_groups_claim = !config.oidc_groups_claim.empty(),
           .turn_urls = config.calls_turn_urls,
           .turn_secret = config.calls_turn_secret,
-          .confine_applications = config.confine_applications};
+          .confine_applications = config.confine_applications,
+          .sso_return_urls = config.oidc_return_urls};
 }
 
 absl::Status load_relay(Config& config) {
@@ -135,6 +137,7 @@ absl::StatusOr<std::unique_ptr<Integrations>> Integrations::open(const Config& c
                             config.oidc_subject_claim, config.oidc_client_auth_method, config.oidc_groups_claim};
   absl::Status status = outbound::check_sender_config(sender);
   status.Update(outbound::check_oidc_config(oidc));
+  status.Update(outbound::check_return_urls(config.oidc_return_urls));
   status.Update(outbound::check_origins("link_previews.allow", config.link_previews_allow));
   status.Update(check_preview_user_agent(config.link_previews_user_agent));
   status.Update(outbound::check_vapid_contact(config.push_contact));

@@ -42,6 +42,7 @@ void reconfigure(Dice& dice, AccountPolicy& policy) {
   policy.sso_has_groups_claim = dice.chance(800'000);
   policy.sso_subject_claim = dice.chance(650'000) ? "sub" : "oid";
   policy.turn_urls.assign(dice.roll(0, 1), "turn:relay.example");
+  policy.sso_return_urls.assign(policy.directory ? 1 : 0, "app:/in");
 }
 
 template <class Delivered>

@@ -122,7 +122,8 @@ inline constexpr std::pair<std::string_view, std::string_view> value_table[] = {
     {".code_challenge", "0123456789012345678901234567890123456789a-_|~0123456789012345678901234567890123456789a-!"},
     {"CallbackRequest.state",
      "0.0123456789abcd-_|8080.0123456789abcdef|~0.short|~0.<long>|~x.0123456789abcdef|~65536.0123456789abcdef|~0."
-     "0123456789abcde!"},
+     "0123456789abcde!|uYXBwOi9pbg.0123456789abcdef|~uZXZpbDovaW4.0123456789abcdef"},
+    {".return_url", "app:/in|~evil:/in"},
     {".state", "0123456789abcd-_|~0123456789abcde!"},
     {".port", "8080"},
     {".origin", "https://other.example"},

@@ -55,6 +55,7 @@ Task<> begin_identity_link(Call& call, const BeginIdentityLinkRequest& request, 
   start.set_code_challenge(request.code_challenge());
   start.set_state(request.state());
   start.set_port(request.port());
+  start.set_return_url(request.return_url());
   start.set_origin(request.origin());
   Redirect redirect;
   co_await start_sso(call, start, redirect);  // before the code is used, because the provider may be down

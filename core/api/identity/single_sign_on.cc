@@ -6,7 +6,6 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/access_log.h"
 #include "core/api/accounts/display_names.h"
@@ -17,6 +16,7 @@
 #include "core/api/handlers.h"
 #include "core/api/handles.h"
 #include "core/api/identity/identities.h"
+#include "core/api/identity/sso_return.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
@@ -127,28 +127,28 @@ Task<> start_sso(Call& call, const SsoStartRequest& request, Redirect& response)
   if (!is_base64url(request.code_challenge()))
     co_await call.invalid("code_challenge must be the 43 base64url characters of a SHA-256");
   if (!is_base64url(request.state())) co_await call.invalid("state must have only base64url characters");
+  const absl::StatusOr<std::string> target = sso_target(request, call.policy());
+  if (!target.ok()) co_await call.fail(target.status());
   *work.mutable_sso_start() = request;
-  work.mutable_sso_start()->set_state(absl::StrCat(request.port(), ".", request.state()));
+  work.mutable_sso_start()->set_state(absl::StrCat(*target, ".", request.state()));
   const ExternalResponse done = co_await external(call, work);
   response.set_url(done.url());
 }
 
-// The code goes only to this server's page or to the user's own machine (RFC 8252), and is useless without the
-// verifier.
+// The code is useless without the verifier.
 Task<> sso_callback(Call& call, const SsoCallbackRequest& request, Redirect& response) {
   co_await require_sso(call);
   const std::size_t dot = request.state().find('.');
   const std::string state = request.state().substr(dot + 1);
-  std::uint32_t port = 0;
+  const std::optional<std::string> prefix = sso_return_prefix(request.state().substr(0, dot), call.policy());
   const bool is_state =
       state.size() >= sso_state_characters_min && state.size() <= sso_state_characters_max && is_base64url(state);
-  if (!absl::SimpleAtoi(request.state().substr(0, dot), &port) || port > 65'535 || !is_state) {
+  if (!prefix || !is_state) {
     co_await log_sso_refusal(call, client::INVALID_ARGUMENT, "the callback's state does not belong to a login", "");
     co_await call.invalid("the state does not belong to a login: start the login again");
   }
   if (!request.has_code()) co_await log_callback_error(call, request);
-  response.set_url(absl::StrCat(port == 0 ? "/#sso=" : absl::StrCat("http://127.0.0.1:", port, "/?state="), state,
-                                request.has_code() ? "&code=" : "&error=",
+  response.set_url(absl::StrCat(prefix.value_or(""), state, request.has_code() ? "&code=" : "&error=",
                                 percent_encode(request.has_code() ? request.code() : request.error())));
 }
 

@@ -47,11 +47,21 @@ void keep_last_login(Step& step, const Account& account) {
                client::FAILED_PRECONDITION);
 }
 
+constexpr std::string_view app_target = "uYXBwOi9pbg";  // of "app:/in"
+
+bool allows_app(const Step& step) {
+  return !step.state.policy.sso_return_urls.empty();
+}
+
 template <class Request>
 std::string provider_url(Step& step, const Request& request) {
   step.stop_if(absl::StrContains(request.code_challenge(), '!'), client::INVALID_ARGUMENT);
   step.stop_if(absl::StrContains(request.state(), '!'), client::INVALID_ARGUMENT);
-  return login_url(absl::StrCat(request.port(), ".", request.state()), request.code_challenge(), request.origin());
+  const bool is_app = request.has_return_url();
+  step.stop_if(is_app && (request.has_port() || request.return_url() != "app:/in" || !allows_app(step)),
+               client::INVALID_ARGUMENT);
+  const std::string target = is_app ? std::string(app_target) : absl::StrCat(request.port());
+  return login_url(absl::StrCat(target, ".", request.state()), request.code_challenge(), request.origin());
 }
 
 Account& create_from_claims(Step& step, const api::ExternalResponse& claims, const api::Login& actual) {
@@ -77,10 +87,12 @@ void http::sso_callback(Step& step, const api::SsoCallbackRequest& request, api:
   require_sso(step);
   const std::pair<std::string, std::string> parts = absl::StrSplit(request.state(), '.');
   const auto& [port, state] = parts;
-  step.refuse_if(port != "0" && port != "8080", client::INVALID_ARGUMENT);
+  const bool is_app = port == app_target && allows_app(step);
+  step.refuse_if(port != "0" && port != "8080" && !is_app, client::INVALID_ARGUMENT);
   step.refuse_if(state.size() < 16 || state.size() > 128 || absl::StrContains(state, '!'), client::INVALID_ARGUMENT);
   const std::string result = request.has_code() ? "&code=" + request.code() : "&error=" + request.error();
-  expected.set_url((port == "0" ? "/#sso=" : "http://127.0.0.1:8080/?state=") + state +
+  const std::string base = is_app ? "app:/in" : "http://127.0.0.1:8080/";
+  expected.set_url((port == "0" ? "/#sso=" : base + "?state=") + state +
                    absl::StrJoin(absl::StrSplit(result, '/'), "%2F"));
 }
 
