@@ -37,6 +37,7 @@ if(wanted AND TARGET core_client)
     endforeach()
   endfunction()
   web_test_files(sdk)
+  set_tests_properties(web.sdk.react_native PROPERTIES TIMEOUT 1800)  # It installs React Native, and runs Metro.
   web_test(released_sdk ${CMAKE_SOURCE_DIR}/tests/released/check ${CMAKE_BINARY_DIR}/bin sdk)
   web_test(from_git ${CMAKE_COMMAND} -E env CHASQUI_FROM_GIT=1 CHASQUI_BIN_DIR=${CMAKE_BINARY_DIR}/bin
     node --test sdk/dist/tests/docs_test.js)

@@ -55,6 +55,7 @@ export default tseslint.config(
         'Buffer',
         'Option',
         'URL',
+        'WebAssembly',
         'AbortSignal',
         'alert',
         'clearInterval',

@@ -35,6 +35,10 @@ function literal(value) {
 export const describe = {
   name: 'describe',
   setup(build) {
+    // A tuple has no default value, so the parser of default values can never run.
+    build.onLoad({ filter: /\/@bufbuild\/protobuf\/.*\/text-format\.js$/ }, () => ({
+      contents: 'export let parseTextFormatEnumValue, parseTextFormatScalarValue;',
+    }));
     build.onLoad({ filter: /\/gen\/.*_pb\.ts$/ }, ({ path }) => {
       const text = readFileSync(path, 'utf8');
       const [, bytes] = described.exec(text) ?? [];

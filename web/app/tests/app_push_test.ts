@@ -11,6 +11,7 @@ import { after, test } from 'node:test';
 import { connect } from 'node:tls';
 
 import type { Account } from '@chasqui/client';
+import { registerPush, unregisterPush } from '@chasqui/client/native';
 
 import { until } from '../../../tests/harness/node/until.mjs';
 import { Server } from '../../sdk/tests/server.js';
@@ -77,7 +78,7 @@ class Phone {
     const phone = new Phone(await server.register(`user${String(++users)}`), app, token);
     await phone.account.api.call('POST', '/v1/messages', { body: { to: 'ana', text: 'hi' } });
     await until('the feature level', () =>
-      phone.subscribe().then(
+      registerPush(phone.account, { app, token, keys: phone.keys }).then(
         () => true,
         () => false,
       ),
@@ -131,6 +132,19 @@ test('plain_previews_need_no_keys_and_obey_the_user', async () => {
     await phone.subscribe({ previews: false });
     assert.doesNotMatch(JSON.stringify((await phone.receive('not shown')).body), /not shown|@ana|"ana"/);
   }
+});
+
+test('a_registration_waits_for_a_connection_and_the_last_one_wins', async () => {
+  const { account, keys, token } = await Phone.create('ios');
+  await account.suspend();
+  const calls = [unregisterPush(account), registerPush(account, { app: 'plain_ios', token: ` ${token}\n` })];
+  await account.resume();
+  await Promise.all(calls);
+  await account.api.call('POST', `${route}/test`);
+  assert.doesNotMatch(JSON.stringify(vendors.to(token).at(-1)?.body), /"chasqui"/);
+  await assert.rejects(registerPush(account, { app: 'watch', token, keys }), /knows no app "watch"/);
+  await unregisterPush(account);
+  await assert.rejects(account.api.call('POST', `${route}/test`));
 });
 
 test('an_unusable_subscription_is_refused', async () => {

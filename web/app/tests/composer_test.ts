@@ -104,9 +104,10 @@ test('a_draft_that_cannot_be_stored_warns_and_can_still_be_sent', async () => {
       }
     }
   });
-  await ana.write('no room');
+  const text = 'no room'.repeat(400); // more than the previous test's draft frees when it is deleted
+  await ana.write(text);
   await ana.isTold('can’t save this draft');
-  await scene.betoGets('no room');
+  await scene.betoGets(text);
   await page.evaluate(() => {
     for (const key of Object.keys(localStorage)) if (key.startsWith('filler ')) localStorage.removeItem(key);
   });

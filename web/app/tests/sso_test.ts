@@ -123,6 +123,30 @@ test('the_command_line_logs_in_to_the_same_account_after_a_key_rotation', async 
   await visitor.sees('from the terminal');
 });
 
+test('a_phone_app_returns_only_to_a_listed_url', async (context) => {
+  const returnUrl = 'org.example.chat:/sso';
+  const start = { server: server.url, returnUrl };
+  await assert.rejects(Account.startSso(start), /list it in the server's oidc.return_urls/);
+  await configure({ 'oidc.return_urls': ['https://app.example.org/sso', returnUrl] });
+  await assert.rejects(Account.startSso({ ...start, returnUrl: `${returnUrl}/x` }), { code: 'INVALID_ARGUMENT' });
+  const attempt = await Account.startSso(start);
+  const tab = await visitor.page.context().newPage();
+  context.after(() => tab.close());
+  await tab.goto(attempt.url);
+  await tab.getByLabel('Acme user').fill('ana');
+  const returned = tab.waitForResponse(/\/v1\/sso\/callback/);
+  await tab.getByRole('button', { name: 'Allow' }).click({ noWaitAfter: true });
+  const redirect = await returned;
+  await tab.context().clearCookies();
+  const callback = redirect.headers()['location'] ?? '';
+  assert(callback.startsWith(`${returnUrl}?state=`));
+  const phone = server.use(await Account.loginBySso({ attempt, callback, store: server.store('phone') }));
+  assert.equal(phone.me.handle, handle);
+  await phone.logOut();
+  await configure();
+  assert.equal((await until(() => fetch(redirect.url(), { redirect: 'manual' }).catch(() => undefined))).status, 400);
+});
+
 test('the_command_line_reports_a_denied_login', async (context) => {
   const { tab, exited, output } = await startCliLogin('denied', context);
   await tab.getByRole('button', { name: 'Deny' }).click();

@@ -81,6 +81,7 @@ declare module './chat/parents.js' {
 
 const watchedMax = 64;
 const flushMs = 5_000;
+const suspendMs = 3_000; // iOS freezes an app about five seconds after it has left the screen.
 
 /** An account on this device. Get one from `register()`, `login()` or `open()`. It emits {@link AccountEvents}. */
 export class Account extends Emitter<AccountEvents> {
@@ -156,6 +157,7 @@ export class Account extends Emitter<AccountEvents> {
   #ended: Ended | undefined;
   #isEndObserved = false; // by a listener, or by the call that causes it
   #closing: Promise<void> | undefined;
+  #resumes = 0;
 
   private constructor(store: string, core: Core, holder: Holder, overview: Overview, facts: FactState[]) {
     super(accountEvents);
@@ -302,7 +304,7 @@ export class Account extends Emitter<AccountEvents> {
       if (options.recentFirst && !store.archive)
         throw new ChasquiError(
           'INVALID_ARGUMENT',
-          'recentFirst needs a browser, because Node.js stores no history: use skipHistory instead',
+          'recentFirst needs a store that keeps the history, which this one does not: use skipHistory instead',
         );
       await prepare?.(store);
       prepare = undefined; // A tab that takes the store back later must not log in again.
@@ -649,6 +651,27 @@ export class Account extends Emitter<AccountEvents> {
    */
   previewLink(url: string): Promise<LinkPreview> {
     return fetchPreview((request) => this.ask('http', request), url.trim());
+  }
+
+  /**
+   * Disconnects until `resume()`, for an app that moves to the background. It first waits up to `timeoutMs` (default
+   * 3000) for the server to accept the queued messages, and resolves once the rest are stored. The account remains
+   * usable as if it were offline. In a browser, this applies to all tabs.
+   */
+  async suspend({ timeoutMs = suspendMs } = {}): Promise<void> {
+    const resumes = this.#resumes;
+    await this.#outbox.flush(timeoutMs, () => this.#hasUnsavedSettings());
+    await this.#outbox.stored();
+    await this.#inbox.acknowledge();
+    if (resumes === this.#resumes) await this.ask('setSuspended', true);
+  }
+  /**
+   * Undoes `suspend()`, even one that is still waiting. It connects without delay, and replaces a connection that stays
+   * silent, so call it after a change of network too. It does not wait for the connection.
+   */
+  async resume(): Promise<void> {
+    this.#resumes++;
+    await Promise.all([this.ask('setSuspended', false), this.ask('checkConnection')]);
   }
 
   /**

@@ -1,5 +1,5 @@
-// What Node and a page have in common: each implements it once (platform_node.ts, platform_web.ts). package.json's
-// "imports" says which one is "#platform".
+// What the SDK needs from its environment. platform_node.ts, platform_web.ts and platform_native.ts implement it, and
+// "imports" in package.json selects one of them as "#platform".
 
 import type { Archive } from './storage/archive.js';
 
@@ -38,6 +38,7 @@ export interface Said {
 export interface FileSource {
   readonly sizeBytes: number;
   readonly blob?: Blob; // the same bytes, if they are available in this form
+  readonly id?: string; // identifies bytes that never change, in all runs
   read(from: number, to: number): Promise<Uint8Array>;
   close(): Promise<void>;
 }
@@ -103,11 +104,36 @@ export interface Holder {
 // Resolves to true if it has deleted something.
 export type FreeSpace = () => Promise<boolean>;
 
+// Creates an instance of compiled C++, and returns its exports. `resolve` supplies each function that it imports.
+export type Module = (resolve: (name: string) => unknown) => Promise<unknown>;
+
+// BLAKE2b-256 of bytes that come in parts.
+export interface Hash {
+  add(bytes: Uint8Array): void;
+  end(): Uint8Array;
+}
+
+// As much of a Response as a download needs.
+export interface FileResponse extends Pick<Response, 'ok' | 'status' | 'headers' | 'text'> {
+  body: { getReader(): Pick<ReadableStreamDefaultReader<Uint8Array>, 'read' | 'cancel'> } | null;
+}
+
+// Replaces the parts of file handling that need a full Blob, streaming requests or WebAssembly's speed.
+export interface NativeFiles {
+  blobOf(parts: (Blob | Uint8Array)[], type?: string): Blob;
+  // Requests the bytes from `offset` on.
+  fetch(url: string, offset: number, signal: AbortSignal): Promise<FileResponse>;
+  // Undefined if hashing is too slow here. Files are then transferred without a checksum.
+  hash(): Hash | undefined;
+}
+
 export interface Platform {
   readonly name: string; // told to the server
   random(bytes: number): Uint8Array;
   sha256(text: string): Promise<Uint8Array>;
-  module(): Promise<WebAssembly.Module>;
+  module(): Promise<Module>; // the client core
+  metadataModule(): Promise<Module>;
+  readonly files?: NativeFiles;
   connect(url: string, listener: SocketListener): Socket;
   // Opens the store and runs `hold` on it, or joins the tab that holds it already. `isFree`: nobody may hold it.
   // `takesOver` displaces that tab instead.
@@ -118,7 +144,7 @@ export interface Platform {
   ): Promise<Holder>;
   // Calls `listener` whenever a connection may have died unnoticed or become possible, until `signal` aborts.
   onNetworkChange?(listener: () => void, signal: AbortSignal): void;
-  // Only Node.js has file paths. writeFile() creates missing folders, and leaves no partial file.
+  // Browsers have no file paths. writeFile() creates missing folders, and leaves no partial file.
   readFile?(path: string): Promise<Blob>;
   writeFile?(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   // Only browsers have this. It atomically changes a list that all stores of the origin share, and returns the result.

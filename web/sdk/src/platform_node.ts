@@ -2,11 +2,11 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 
-import { compileCore } from './core_module.js';
 import { readBlob, writeNewFile } from './files/files_node.js';
 import type { Platform, Socket, SocketListener } from './platform.js';
 import { StoreFolder } from './storage/store_folder.js';
 import { openWebSocket } from './net/websocket.js';
+import { compileCore, compileMetadata } from './wasm_modules.js';
 
 type Sockets = typeof import('ws');
 
@@ -83,6 +83,7 @@ export const platform: Platform = {
   sha256: (text) => Promise.resolve(createHash('sha256').update(text).digest()),
   connect,
   module: () => compileCore(async (from) => WebAssembly.compile(await readFile(from))),
+  metadataModule: compileMetadata,
   join: async ({ store: name }, hold) => {
     await loaded;
     const store = await StoreFolder.open(name);

@@ -1,11 +1,11 @@
 // A page: a store is a database of the browser, and its tabs share it.
 import { ChasquiError } from './base/error.js';
-import { compileCore } from './core_module.js';
 import type { Platform } from './platform.js';
 import { StoreBrowser } from './storage/store_browser.js';
 import { updateSubscribers } from './storage/subscribers_browser.js';
 import { Tab } from './device/tabs.js';
 import { openWebSocket } from './net/websocket.js';
+import { compileCore, compileMetadata } from './wasm_modules.js';
 
 export const platform: Platform = {
   name: 'browser',
@@ -24,6 +24,7 @@ export const platform: Platform = {
       const isTyped = response.headers.get('Content-Type') === 'application/wasm';
       return isTyped ? WebAssembly.compileStreaming(response) : WebAssembly.compile(await response.arrayBuffer());
     }),
+  metadataModule: compileMetadata,
   async join({ store, freeSpace, takesOver }, hold, isFree) {
     if (!globalThis.isSecureContext) {
       const message = 'the SDK needs a secure context: serve this page over HTTPS, or from localhost';

@@ -39,7 +39,7 @@ const uint32 = integer(0, uint32Max);
 const measure = number(0, uint32Max); // It is rounded.
 const seq = integer(0, Number.MAX_SAFE_INTEGER);
 const limit = integer(0, Infinity);
-const bytes = ofType('a Uint8Array', 'Uint8Array');
+export const bytes = ofType('a Uint8Array', 'Uint8Array');
 export const blob = ofType('a Blob', 'Blob', 'File');
 const path = rule('a name or path', (value) => isString(value) && /^[^\0]+$/.test(value));
 const userId = rule(
@@ -112,7 +112,7 @@ export const accountStatics = {
         { ...storage, store: path, server, skipHistory: boolean },
       ),
     },
-    startSso: { options: options({ server, port: integer(1, 65_535) }) },
+    startSso: { options: options({ server, port: integer(1, 65_535), returnUrl: string }) },
     loginBySso: { options: object({ attempt: ssoAttempt, callback: secret, store: path }, newDevice) },
     serverSettings: { options: options({ server }) },
     resetPassword: { options: object({ link: secret, password: secret }, { server }) },
@@ -175,6 +175,8 @@ export const accountMethods = {
     searchPage: { words: string, options: options({ ...searchOptions, limit: integer(1, Infinity), cursor: string }) },
     starredMessages: { options: options({ conversation: nullable(conversation) }) },
     previewLink: { url: string },
+    suspend: { options: optional(settings({ timeoutMs: number(0, timerMsMax) })) },
+    resume: {},
     // A bound close() is often a signal handler, so an argument that is not an object is ignored.
     close: { options: either(isObject, options({ timeoutMs: number(0, timerMsMax) }), () => undefined) },
   },
@@ -205,7 +207,10 @@ export const httpApiMethods = {
     reportUser: { person: object({ id: userId }), reason: optional(string) },
     revokeGrant: { id: rule('a grant ID', (value) => isString(value) && /^\w+(\.\w+)+$/.test(value)) },
     beginIdentityLink: {
-      options: object({ password: secret }, { totp: secret, port: integer(1, 65_535), origin: string }),
+      options: object(
+        { password: secret },
+        { totp: secret, port: integer(1, 65_535), returnUrl: string, origin: string },
+      ),
     },
     confirmIdentityLink: { options: object({ attempt: identityLinkAttempt, callback: secret }) },
     unlinkIdentity: { password: secret },

@@ -26,6 +26,7 @@ const head = `<!doctype html><script type="importmap">${JSON.stringify({ imports
 const pages: Record<string, string> = {
   '/': `${head}<script type="module" src="/sdk/dist/tests/browser_page.js"></script>`,
   '/storage.html': `${head}<script type="module" src="/sdk/dist/tests/storage_page.js"></script>`,
+  '/stores.html': `${head}<script type="module" src="/sdk/dist/tests/stores_page.js"></script>`,
   '/search.html': `${head}<script type="module" src="/sdk/dist/tests/search_page.js"></script>`,
   '/recent.html': `${head}<script type="module" src="/sdk/dist/tests/recent_page.js"></script>`,
   '/tab.html': `${head}<script>window.sdk = import('@chasqui/client');</script>`,
@@ -87,6 +88,7 @@ test('tabs_of_a_browser_share_an_account', { timeout: 120_000 }, () => runPage('
 test('a_browser_store_survives_faults_and_erases_deleted_content', { timeout: 120_000 }, () =>
   runPage('/storage.html'),
 );
+test('a_browser_store_passes_the_suite_of_all_stores', { timeout: 120_000 }, () => runPage('/stores.html'));
 test('the_search_index_agrees_with_the_archive', { timeout: 120_000 }, () => runPage('/search.html'));
 test('a_browser_shows_recent_messages_first', { timeout: 120_000 }, () =>
   runPage('/recent.html', { 'limits.profile': 'bench' }),

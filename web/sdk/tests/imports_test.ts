@@ -9,13 +9,14 @@ import ts from 'typescript';
 
 // Import names that package.json maps to source files.
 const aliases: Record<string, string[]> = {
-  '#platform': ['platform_node.ts', 'platform_web.ts'],
+  '#platform': ['platform_node.ts', 'platform_web.ts', 'platform_native.ts'],
   '#inline_core': ['inline_core.ts', 'inline_core_development.ts'],
   '@chasqui/client': ['index.ts'],
 };
 
 function importsOf(file: string, source: string): string[] {
   return ts.preProcessFile(source).importedFiles.flatMap(({ fileName }) => {
+    if (fileName.endsWith('_script.mjs')) return []; // generated, and without imports
     if (fileName.startsWith('.')) return [join(dirname(file), fileName.replace(/\.js$/, '.ts'))];
     assert(fileName in aliases || !fileName.startsWith('#'), `${file} imports ${fileName}: add it to the aliases`);
     return aliases[fileName] ?? [];
@@ -56,7 +57,8 @@ test('a_cycle_is_found_through_every_kind_of_import', () => {
     "type A = import('./a.js').A;",
     "await import('./a.js');",
   ]) {
-    const sources = { 'a.ts': "import '#platform';", 'platform_node.ts': '', 'platform_web.ts': statement };
+    const platforms = { 'platform_node.ts': '', 'platform_native.ts': '', 'platform_web.ts': statement };
+    const sources = { 'a.ts': "import '#platform';", ...platforms };
     assert.deepEqual(findCycles(sources), ['a.ts -> platform_web.ts -> a.ts'], statement);
   }
 });

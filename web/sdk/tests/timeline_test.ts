@@ -157,6 +157,7 @@ test('a_search_beyond_its_quota_says_that_it_is_incomplete', limits, async () =>
   await server.configure({ 'limits.search_events_user_burst': 64, 'limits.search_events_user_per_s': 1 });
   const laptop = { server: server.url, handle: ana.me.handle, password, store: server.store('laptop') };
   const account = server.use(await Account.login(laptop));
+  await account.untilSynced();
   assert.equal((await account.searchPage('0')).isComplete, true);
   assert.deepEqual(await account.searchPage('0'), { messages: [], next: undefined, isComplete: false });
 });

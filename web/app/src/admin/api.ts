@@ -6,7 +6,7 @@ import { asError, ChasquiError, problemOf } from '../../../sdk/src/base/error.js
 import { sendRequest, type CallOptions, type HttpRequest } from '../../../sdk/src/net/http_request.js';
 import type { Login } from '../../../sdk/src/platform.js';
 import { Servers } from '../../../sdk/src/net/servers.js';
-import { authorization } from '../../../sdk/src/files/uploads.js';
+import { authorization } from '../../../sdk/src/net/authorization.js';
 import { errorText } from './format.js';
 import { goToLogin } from './route.js';
 import type { Account, ServerSettings, User } from './types.js';

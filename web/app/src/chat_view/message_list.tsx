@@ -135,7 +135,7 @@ export function MessageList({ timeline, host, ...props }: Props): JSX.Element {
     const box = frame.current;
     if (!box) return;
     const below = box.scrollHeight - box.scrollTop - box.clientHeight;
-    // The page's own scrolling is told a frame later, when a picture may have come: nobody has left the end then.
+    // Our own scrolling fires its event a frame later, when a picture may have loaded. The user has not scrolled up.
     const stays = timeline.isAtEnd && box.scrollTop >= settledTop.current;
     // Only the user's scrolling snaps to the end. Otherwise the first unread message could slip off the top.
     const snapPx = box.scrollTop === settledTop.current ? 1 : endPx;

@@ -1,5 +1,5 @@
-// Messages and people of the SDK change in place. A view that shows one says so here, and is drawn anew when it has
-// changed: what reads a signal is otherwise drawn only for new properties.
+// Messages and people of the SDK change in place. A view subscribes to them here, so that it renders again after a
+// change. A component that reads a signal would otherwise render only for new properties.
 import type { Conversation, Message } from '@chasqui/client';
 import { signal, type Signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';

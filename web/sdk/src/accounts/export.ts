@@ -137,5 +137,8 @@ function unusedName(name: string, used: Set<string>): string {
 function saveInto(folder: string): SaveFile {
   const write = platform.writeFile?.bind(platform);
   if (write) return (path, chunks) => write(`${folder}/${path}`, chunks);
-  throw new ChasquiError('INVALID_ARGUMENT', `cannot export to the folder "${folder}" in a browser: pass a function`);
+  throw new ChasquiError(
+    'INVALID_ARGUMENT',
+    `cannot export to the folder "${folder}" here: only Node.js has folders, so pass a function`,
+  );
 }

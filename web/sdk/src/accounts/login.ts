@@ -12,16 +12,17 @@ import type { Login, Store } from '../platform.js';
 import { Backoff } from '../net/retry.js';
 import { UnreachableError } from '../net/ask.js';
 import { parseServers, Servers } from '../net/servers.js';
-import { authorization } from '../files/uploads.js';
+import { authorization } from '../net/authorization.js';
 
 export interface StoreOptions {
   /**
    * The place for the device's state. Each account needs its own. In Node.js it is a directory, which only one process
-   * can open at a time. In a browser it names an IndexedDB database that all tabs share.
+   * can open at a time. In a browser it names an IndexedDB database that all tabs share. In React Native it is
+   * a name in the storage that you have passed to `useHost()`.
    */
   store: string;
   /**
-   * In a browser, fetches the latest messages of a long backlog first, and the rest afterwards. The account emits
+   * In a browser or on SQLite, fetches the latest messages of a long backlog first, and the rest afterwards. The account emits
    * no events for the rest, so use it with `timeline()` and `chatList()`. Pass it each time you open the store. The tab
    * that holds the store decides.
    */

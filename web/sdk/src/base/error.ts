@@ -113,7 +113,7 @@ export function lostError(number: number | bigint | undefined): ChasquiError {
 }
 
 // Answers of HTTP: problem+json, or a proxy's page.
-export async function problemOf(response: Response): Promise<ChasquiError> {
+export async function problemOf(response: Pick<Response, 'status' | 'headers' | 'text'>): Promise<ChasquiError> {
   const text = await response.text().catch(() => '');
   let problem: Record<string, unknown> = {};
   try {

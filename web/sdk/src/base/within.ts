@@ -15,7 +15,7 @@ export async function within<Value>(ms: number, promise: Promise<Value>): Promis
 // ignores it after a garbage collection. The signal must belong to one request, because the listener stays.
 export function unlessAborted<Value>(signal: AbortSignal, promise: Promise<Value>): Promise<Value> {
   return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason as Error);
+    const abort = (): void => reject((signal.reason as Error | undefined) ?? new Error('no response'));
     signal.addEventListener('abort', abort);
     if (signal.aborted) abort();
     promise.then(resolve, reject);

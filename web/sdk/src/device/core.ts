@@ -3,6 +3,7 @@ import { create, fromBinary, toBinary, type MessageInitShape } from '@bufbuild/p
 
 import { asError, ChasquiError, errorOf } from '../base/error.js';
 import { CallSchema, OpenSchema, OutputsSchema, QuestionSchema, type Outputs } from '../gen/web/core/web_pb.js';
+import type { Hash, Module } from '../platform.js';
 
 interface Exports {
   memory: WebAssembly.Memory;
@@ -72,7 +73,7 @@ export class Core {
   }
 
   /** @internal */
-  static async load(module: WebAssembly.Module): Promise<Core> {
+  static async load(module: Module): Promise<Core> {
     const own: { memory?: WebAssembly.Memory } = {};
     const known = wasi(
       () => own.memory as WebAssembly.Memory,
@@ -80,11 +81,7 @@ export class Core {
         console.error(`chasqui: ${line}`);
       },
     );
-    const imports = Object.fromEntries(
-      WebAssembly.Module.imports(module).map(({ name }) => [name, known[name] ?? ((): number => notSupported)]),
-    );
-    const instance = await WebAssembly.instantiate(module, { wasi_snapshot_preview1: imports });
-    const wasm = instance.exports as unknown as Exports;
+    const wasm = (await module((name) => known[name] ?? ((): number => notSupported))) as Exports;
     own.memory = wasm.memory;
     wasm._initialize();
     return new Core(wasm);
@@ -129,8 +126,7 @@ export class Core {
     return this.ask({ case: 'foldHandle', value: typed.trim() }) || undefined;
   }
 
-  // BLAKE2b-256 of bytes that come in parts.
-  hash(): { add(bytes: Uint8Array): void; end(): Uint8Array } {
+  hash(): Hash {
     const hash = this.#wasm.chasqui_hash_begin();
     return {
       add: (bytes) => {

@@ -50,7 +50,8 @@ import { expectResponse, type RequestBody, type ResponseBody } from './requests.
 import { Backoff, isTransient, isTransientOrRateLimited, transferRetryMs } from '../net/retry.js';
 import { parseServers } from '../net/servers.js';
 import { Transport, type Hooks } from './transport.js';
-import { authorization, linkTo } from '../files/uploads.js';
+import { authorization } from '../net/authorization.js';
+import { linkTo } from '../files/uploads.js';
 
 const mentionsMax = 50;
 const pushPath = '/v1/me/push';
@@ -73,6 +74,7 @@ export class Device implements Operations, Holder {
   #login: Login;
   #savingLogin = Promise.resolve();
   #retiring: Promise<void> | undefined;
+  #mayConnect = false;
   #isOnline = false;
   #isSynced = false;
   #lastSettingKey = Promise.resolve('');
@@ -178,6 +180,7 @@ export class Device implements Operations, Holder {
       await device.#saveLogin({ name: undefined });
     }
     if (options.staysOffline) return device;
+    device.#mayConnect = true;
     device.#transport.start();
     device.#revokeReplacedDevice().catch(() => undefined); // The next run tries again.
     return device;
@@ -729,7 +732,7 @@ export class Device implements Operations, Holder {
     }
   }
   async devices(): Promise<OwnDevice[]> {
-    return structuredClone(await this.#facts.read<OwnDevice[]>('devices'));
+    return (await this.#facts.read<OwnDevice[]>('devices')).map((device) => ({ ...device }));
   }
   async #fetchDevices(): Promise<OwnDevice[]> {
     const { devices } = expectResponse(await this.request({ case: 'askDevices', value: {} }), 'devices');
@@ -804,6 +807,13 @@ export class Device implements Operations, Holder {
     await this.#online();
     return this.#outgoing.bringAlone(conversation, file);
   }
+  async setSuspended(isSuspended: boolean): Promise<void> {
+    if (this.#ended || !this.#mayConnect) return;
+    if (!isSuspended) return this.#transport.start();
+    this.#transport.suspend();
+    await this.#incoming.settled();
+    await this.#transport.persisted();
+  }
   checkConnection(): Promise<void> {
     this.#transport.tell({ case: 'checkConnection', value: {} });
     return Promise.resolve();
@@ -815,6 +825,7 @@ export class Device implements Operations, Holder {
       return logOutGuest(this.#login).finally(() => this.endWith(error, 'revoked'));
     }
     if (!this.#ended) {
+      this.#transport.start(); // It may be suspended.
       this.#transport.call({ case: 'logOut', value: {} });
       await new Promise<void>((resolve) => this.#logouts.push(resolve));
     }

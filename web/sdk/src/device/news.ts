@@ -393,6 +393,7 @@ export interface Operations {
     direct?: boolean;
     failedUrl?: string | undefined;
   }): Promise<string>;
+  setSuspended(isSuspended: boolean): Promise<void>;
   checkConnection(): Promise<void>;
   logOut(): Promise<void>;
 }

@@ -104,6 +104,12 @@ export class Transport {
     this.call({ case: 'start', value: {} });
   }
 
+  // Disconnects until start().
+  suspend(): void {
+    this.#trouble = 'suspend() was called: call resume() to connect';
+    this.call({ case: 'stop', value: {} });
+  }
+
   // Says goodbye; what was handed out is written.
   async stop(): Promise<void> {
     if (!this.#isOver) this.call({ case: 'stop', value: {} });

@@ -1,9 +1,11 @@
 // Files as an application gives them, on their way into a message.
+import { platform } from '#platform';
 import { ChasquiError } from '../base/error.js';
 import type { Attached } from '../device/news.js';
+import { blobOf } from './platform_files.js';
 
 export interface FileDetails {
-  /** The content, or in Node.js a path. */
+  /** The content, in Node.js a path, or in React Native a URI. */
   data: Blob | Uint8Array | string;
   name?: string;
   /** The MIME type, such as `image/jpeg`. */
@@ -22,7 +24,7 @@ export interface FileDetails {
 }
 /**
  * An attachment. The SDK keeps a copy of a `File`, `Blob` or `Uint8Array` in its store until the message is accepted. A
- * string is a path (Node.js only): do not modify or delete that file until then.
+ * string is a path in Node.js: do not modify or delete that file until then. In React Native it is a URI, and is copied.
  */
 export type FileToSend = Blob | Uint8Array | string | FileDetails;
 
@@ -53,7 +55,7 @@ function isDetails(file: FileToSend): file is FileDetails {
 export function attach(given: FileToSend): Attached {
   const details: FileDetails = isDetails(given) ? given : { data: given };
   const { data } = details;
-  if (typeof data === 'string' && typeof window !== 'undefined') {
+  if (typeof data === 'string' && !platform.readFile) {
     throw new ChasquiError('INVALID_ARGUMENT', 'file paths are not supported in a browser: pass a File or a Blob');
   }
   const own =
@@ -66,9 +68,9 @@ export function attach(given: FileToSend): Attached {
   const extension = name.slice(name.lastIndexOf('.') + 1).toLowerCase();
   const guess = (Object.hasOwn(types, extension) && types[extension]) || 'application/octet-stream';
   return {
-    file: ArrayBuffer.isView(data) ? new Blob([data as Uint8Array<ArrayBuffer>]) : data,
+    file: ArrayBuffer.isView(data) ? blobOf([data]) : data,
     name,
-    type: details.type ?? ((data instanceof Blob && data.type) || guess),
+    type: details.type ?? ((typeof data === 'object' && 'type' in data && data.type) || guess),
     width: Math.round(details.width ?? 0),
     height: Math.round(details.height ?? 0),
     durationMs: Math.round(details.durationMs ?? 0),

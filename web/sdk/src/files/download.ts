@@ -1,6 +1,8 @@
 // Downloads a file, and resumes it with a Range request after a transient error, a cut connection or a stall.
+import { platform } from '#platform';
 import { asError, ChasquiError, problemOf } from '../base/error.js';
 import type { LineChanges } from '../net/line_changes.js';
+import type { FileResponse } from '../platform.js';
 import { Backoff, transferRetryMs } from '../net/retry.js';
 import { within } from '../base/within.js';
 
@@ -48,7 +50,9 @@ async function* readFrom(url: string, offset: number, line?: LineChanges): Async
   try {
     const headers = { Range: `bytes=${String(offset)}-` };
     // A copy in the browser's HTTP cache could not be erased when the message is deleted.
-    const request = fetch(url, { headers, cache: 'no-store', signal: stop.signal });
+    const request: Promise<FileResponse> =
+      platform.files?.fetch(url, offset, stop.signal) ??
+      fetch(url, { headers, cache: 'no-store', signal: stop.signal });
     const response = await receive(request, isDirect(url) ? directAnswerMs : stallMs);
     if (!response.ok || !response.body) throw await receive(problemOf(response));
     const reader = response.body.getReader();

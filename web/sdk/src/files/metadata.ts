@@ -1,4 +1,7 @@
 // Removes location and camera metadata with the command line's implementation (web/core/metadata.cc).
+import { platform } from '#platform';
+import type { Module } from '../platform.js';
+import { blobOf } from './platform_files.js';
 
 export interface StrippedFile {
   data: Blob;
@@ -34,19 +37,14 @@ class MissingRange extends Error {
 
 const notSupported = 52; // ENOSYS
 const readAheadBytesMax = 256 * 2 ** 20;
-let compiled: WebAssembly.Module | undefined;
+let compiled: Module | undefined;
 
-async function compile(): Promise<WebAssembly.Module> {
-  const { wasmBase64 } = await import('../gen/metadata_wasm.js');
-  return WebAssembly.compile(Uint8Array.from(atob(wasmBase64), (letter) => letter.charCodeAt(0)));
-}
-
-async function scan(module: WebAssembly.Module, data: Blob, loaded: LoadedRange[]): Promise<StrippedFile> {
+async function scan(module: Module, data: Blob, loaded: LoadedRange[]): Promise<StrippedFile> {
   const result: StrippedFile = { data, type: '', status: 'unchanged', reason: '' };
-  const parts: BlobPart[] = [];
+  const parts: (Blob | Uint8Array)[] = [];
   let position = 0;
   const memory = (pointer: number, size: number): Uint8Array => new Uint8Array(wasm.memory.buffer, pointer >>> 0, size);
-  const host = {
+  const host: Record<string, unknown> = {
     read(offset: number, target: number, count: number): void {
       const range = loaded.find((each) => each.offset <= offset && offset + count <= each.offset + each.bytes.length);
       if (!range) throw new MissingRange(offset, count);
@@ -61,13 +59,11 @@ async function scan(module: WebAssembly.Module, data: Blob, loaded: LoadedRange[
       result.reason = new TextDecoder().decode(memory(risk, riskSize));
     },
   };
-  const wasi = Object.fromEntries(WebAssembly.Module.imports(module).map(({ name }) => [name, () => notSupported]));
-  const instance = await WebAssembly.instantiate(module, { host, wasi_snapshot_preview1: wasi });
-  const wasm = instance.exports as unknown as Exports;
+  const wasm = (await module((name) => host[name] ?? ((): number => notSupported))) as Exports;
   wasm._initialize();
   wasm.scan(data.size);
   if (parts.length > 0) {
-    result.data = new Blob([...parts, data.slice(position)], { type: result.type });
+    result.data = blobOf([...parts, data.slice(position)], result.type);
     result.status = 'stripped';
   }
   if (result.reason) result.status = 'unsupported';
@@ -76,7 +72,7 @@ async function scan(module: WebAssembly.Module, data: Blob, loaded: LoadedRange[
 
 // Nothing is re-encoded, and the color profile and the orientation are kept.
 export async function stripMetadata(data: Blob): Promise<StrippedFile> {
-  const module = (compiled ??= await compile());
+  const module = (compiled ??= await platform.metadataModule());
   // The module reads synchronously and a Blob does not, so the scan restarts whenever it needs more of the file. The
   // read-ahead grows to keep restarts few, and the media data of an ordinary MP4 file is never loaded.
   const loaded: LoadedRange[] = [];
@@ -86,7 +82,7 @@ export async function stripMetadata(data: Blob): Promise<StrippedFile> {
     } catch (error) {
       if (!(error instanceof MissingRange)) throw error;
       const { offset, count } = error;
-      const bytes = new Uint8Array(await data.slice(offset, offset + count + readAhead).arrayBuffer());
+      const bytes = new Uint8Array(await blobOf([data.slice(offset, offset + count + readAhead)]).arrayBuffer());
       if (bytes.length < count) throw new Error('the file changed while it was being read: attach it again');
       loaded.push({ offset, bytes });
     }

@@ -8,6 +8,7 @@ import { download, isDirect } from './download.js';
 import { ChasquiError } from '../base/error.js';
 import { AttachmentSchema, type Attachment } from '../gen/proto/client_pb.js';
 import type { LineChanges } from '../net/line_changes.js';
+import { fileHash } from './platform_files.js';
 import { Backoff, transferRetryMs } from '../net/retry.js';
 import { fileMethods } from '../signatures.js';
 
@@ -74,25 +75,25 @@ export class SharedFile {
    * checksum does not match.
    */
   async *stream(progress: (doneBytes: number, ofBytes: number) => void = () => undefined): AsyncGenerator<Uint8Array> {
-    const hash = this.#links.core().hash();
+    const hash = fileHash(this.#links.core());
     let at = 0;
     let digest: Uint8Array | undefined;
     const urls = new Set<boolean>(); // whether each was direct
     const link = async (direct: boolean, failedUrl: string): Promise<string> => {
-      const url = await this.#link(direct && !this.#distrustsStore, failedUrl);
+      const url = await this.#link(direct && hash !== undefined && !this.#distrustsStore, failedUrl);
       urls.add(isDirect(url));
       return url;
     };
     try {
       for await (const chunk of download(link, this.sizeBytes, this.#links.line)) {
-        hash.add(chunk);
+        hash?.add(chunk);
         at += chunk.length;
         progress(at, this.sizeBytes);
         yield chunk;
       }
-      digest = hash.end();
+      digest = hash?.end() ?? this.#hash;
     } finally {
-      if (!digest) hash.end();
+      if (!digest) hash?.end();
     }
     if (toHex(digest) === toHex(this.#hash)) return;
     this.#distrustsStore ||= urls.has(true);

@@ -3,6 +3,7 @@ import { platform } from '#platform';
 import { ChasquiError } from '../base/error.js';
 import { stripMetadata as strip, type StrippedFile } from './metadata.js';
 import type { Attached } from '../device/news.js';
+import { blobOf } from './platform_files.js';
 import { blob } from '../signatures.js';
 
 /**
@@ -23,7 +24,7 @@ export async function stripFiles(files: Attached[]): Promise<Attached[]> {
     if (!data) throw new ChasquiError('INVALID_ARGUMENT', 'file paths are not supported in a browser: pass a Blob');
     let { preview } = attached;
     if (preview.length > 0) {
-      const thumbnail = await clean(new Blob([preview.slice()]), `the thumbnail of ${name}`);
+      const thumbnail = await clean(blobOf([preview]), `the thumbnail of ${name}`);
       preview = new Uint8Array(await thumbnail.arrayBuffer());
     }
     const rendition = attached.rendition && (await clean(attached.rendition, `the rendition of ${name}`));

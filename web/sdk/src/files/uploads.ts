@@ -3,14 +3,17 @@
 //
 // Transient failures are retried here for a limited time. After that, the client core keeps the message queued and
 // requests the file again, so an outage of any length loses nothing.
-import { base64, idBytes, toHex } from '../base/bytes.js';
+import { platform } from '#platform';
+import { base64, fromHex, idBytes, toHex } from '../base/bytes.js';
 import { chunkBytesMax, ChunkSize } from './chunk_size.js';
 import type { Core } from '../device/core.js';
 import { msForBytes, putDirectly, type Target } from './direct_upload.js';
 import { ChasquiError, PendingError, problemOf } from '../base/error.js';
 import type { FileSource, Login, Store } from '../platform.js';
+import { fileHash } from './platform_files.js';
 import { Backoff, delayMs, transferRetryMs } from '../net/retry.js';
 import { jsonOf, UnreachableError } from '../net/ask.js';
+import { authorization } from '../net/authorization.js';
 import type { Failover } from '../net/failover.js';
 
 const restartsMax = 6; // per file, after the server has lost its upload
@@ -22,19 +25,16 @@ const poll = 'poll MQ=='; // The server then reports slow work on a file instead
 
 export type Progress = (doneBytes: number, ofBytes: number) => void;
 
-export function authorization(login: Login): string {
-  return `Bearer ${login.user}.${String(login.device)}.${login.secret}`;
-}
-
-async function hashOf(core: Core, source: FileSource, signal: AbortSignal): Promise<Uint8Array> {
-  const hash = core.hash();
+async function hashOf(core: Core, source: FileSource, signal: AbortSignal): Promise<string | undefined> {
+  const hash = fileHash(core);
+  if (!hash) return undefined;
   for (let at = 0; at < source.sizeBytes;) {
     const bytes = await source.read(at, Math.min(at + chunkBytesMax, source.sizeBytes));
     if (bytes.length === 0 || signal.aborted) break;
     hash.add(bytes);
     at += bytes.length;
   }
-  return hash.end();
+  return toHex(hash.end());
 }
 
 // One attempt to upload a file to one server.
@@ -42,7 +42,7 @@ interface Attempt {
   key: string; // identifies the conversation and the file
   conversation: Uint8Array;
   source: FileSource;
-  hash: Uint8Array;
+  hash: string | undefined; // hexadecimal
   progress: Progress;
   backoff: Backoff;
   signal: AbortSignal;
@@ -73,8 +73,8 @@ async function targetWithMd5({ source, signal, request }: Attempt, path: string)
 
 // The server copies and reads the whole file, and a repeated request joins that work. The larger the file, the longer a
 // failure is retried before all of it is sent again through a node.
-function finishDirectly({ source, hash, signal, request }: Attempt, path: string): Promise<Response> {
-  const init = { method: 'POST', headers: { 'Upload-Metadata': `hash ${base64(toHex(hash))},${poll}` } };
+function finishDirectly({ source, hash = '', signal, request }: Attempt, path: string): Promise<Response> {
+  const init = { method: 'POST', headers: { 'Upload-Metadata': `hash ${base64(hash)},${poll}` } };
   const silentMs = source.sizeBytes / verifiedBytesPerMsMin;
   return new Backoff(Math.min(1_000 + msForBytes(source.sizeBytes), transferRetryMs), signal).run(async () => {
     const response = await request(path, init, answerMs + silentMs);
@@ -124,19 +124,20 @@ export class Uploads {
   ): Promise<Uint8Array> {
     if (source.sizeBytes === 0) throw new ChasquiError('INVALID_ARGUMENT', 'cannot upload an empty file');
     const hash = await hashOf(this.#core, source, signal);
+    const key = `${toHex(conversation)}/${hash ?? source.id ?? toHex(platform.random(16))}`;
     const headers = { Authorization: authorization(login), 'Tus-Resumable': '1.0.0' };
     const backoff = new Backoff(transferRetryMs, signal);
     this.#chunkSize.startFile();
     return backoff.run(async () => {
       const server = await http.choose();
-      const key = `${toHex(conversation)}/${toHex(hash)}`;
       const request: Attempt['request'] = (path, init, timeoutMs = answerMs) =>
         http.askOnThisLine(server, path, { ...init, headers: { ...headers, ...init.headers }, signal }, timeoutMs);
       const response = await this.#resume({ key, conversation, source, hash, progress, backoff, signal, request });
       this.#restarts.delete(key);
-      if (response.headers.get('Chasqui-Blob') !== toHex(hash)) throw modified();
+      const received = fromHex(response.headers.get('Chasqui-Blob') ?? '');
+      if (!received || (hash !== undefined && toHex(received) !== hash)) throw modified();
       progress(source.sizeBytes, source.sizeBytes);
-      return hash;
+      return received;
     });
   }
 
@@ -154,7 +155,7 @@ export class Uploads {
 
   async #start(attempt: Attempt): Promise<Response> {
     const { key, conversation, source, request } = attempt;
-    const direct = performance.now() >= this.#directFromMs ? `,direct ${base64('1')}` : '';
+    const direct = !platform.files && performance.now() >= this.#directFromMs ? `,direct ${base64('1')}` : '';
     const response = await request('/v1/uploads', {
       method: 'POST',
       headers: {

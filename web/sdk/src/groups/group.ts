@@ -7,6 +7,7 @@ import { guard } from '../base/checks.js';
 import { pictureId } from '../chat/contents.js';
 import type { Gap } from '../chat/gaps.js';
 import { Conversation } from '../chat/conversation.js';
+import { blobOf } from '../files/platform_files.js';
 import { download } from '../files/download.js';
 import { ChasquiError } from '../base/error.js';
 import {
@@ -95,15 +96,15 @@ export class Group extends Conversation {
   async picture(): Promise<Uint8Array> {
     const { picture: hash } = await this.describe();
     if (!pictureId(hash)) return new Uint8Array();
-    const chunks: Uint8Array<ArrayBuffer>[] = [];
+    const chunks: Uint8Array[] = [];
     let sizeBytes = 0;
     for await (const chunk of download((_direct, failedUrl) => this.links(0).link(hash, false, failedUrl))) {
       sizeBytes += chunk.length;
       if (sizeBytes > pictureBytesMax)
         throw new ChasquiError('OUT_OF_RANGE', 'the group picture exceeds 16 MiB: set a smaller one');
-      chunks.push(chunk as Uint8Array<ArrayBuffer>);
+      chunks.push(chunk);
     }
-    return new Uint8Array(await new Blob(chunks).arrayBuffer());
+    return new Uint8Array(await blobOf(chunks).arrayBuffer());
   }
 
   /** Fetches the title, description, members and permissions, and for admins the requests, invitations and bans. */
@@ -211,7 +212,9 @@ export class Group extends Conversation {
   async edit({ picture, ...words }: { title?: string; description?: string; picture?: Blob }): Promise<void> {
     if (!picture) return this.change({ case: 'edit', value: words });
     const hash =
-      picture.size === 0 ? new Uint8Array() : await this.host.ask('bring', { conversation: this.id, file: picture });
+      picture.size === 0
+        ? new Uint8Array()
+        : await this.host.ask('bring', { conversation: this.id, file: blobOf([picture]) });
     return this.change({ case: 'edit', value: { ...words, picture: hash } });
   }
   /** Changes a member's role. `owner` transfers the group, and makes you an admin. */

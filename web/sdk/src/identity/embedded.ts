@@ -4,7 +4,7 @@ import { ChasquiError } from '../base/error.js';
 import { within } from '../base/within.js';
 import { sendRequest } from '../net/http_request.js';
 import { isKnown, otherAccountError, type StoreOptions } from '../accounts/login.js';
-import { authorization } from '../files/uploads.js';
+import { authorization } from '../net/authorization.js';
 import type { Login, Store } from '../platform.js';
 import { parseServers, Servers } from '../net/servers.js';
 

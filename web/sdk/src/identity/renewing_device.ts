@@ -36,6 +36,7 @@ export class RenewingDevice implements Holder {
   #attempts = 0;
   #renewedAtMs = -Infinity;
   #trouble = '';
+  #isSuspended = false;
 
   constructor(store: Store, device: Device, open: OpenDevice, provider: TokenProvider) {
     this.#store = store;
@@ -52,6 +53,7 @@ export class RenewingDevice implements Holder {
   // Like a tab, it repeats what a replaced device has left unanswered.
   async ask(name: string, args: unknown): Promise<unknown> {
     if (name === 'logOut') this.#stop();
+    if (name === 'setSuspended') this.#isSuspended = args === true;
     while (this.#reopening) await this.#reopening;
     if (name === 'checkConnection' && this.#state === 'expired') return this.#retryNow();
     const device = this.#device;
@@ -66,7 +68,7 @@ export class RenewingDevice implements Holder {
         this.#onExpired();
         await within(requestWaitMsMax, this.#renewing ?? Promise.resolve());
       }
-      await this.#untilOpen();
+      while (this.#reopening) await this.#reopening;
       // An HTTP request does not depend on its device, and may have taken effect.
       if (device === this.#device || (name === 'http' && code !== 'UNAUTHENTICATED')) throw thrown;
       return this.ask(name, args);
@@ -80,9 +82,6 @@ export class RenewingDevice implements Holder {
     await this.#device.close();
   }
 
-  async #untilOpen(): Promise<void> {
-    while (this.#reopening) await this.#reopening;
-  }
   #stop(): void {
     this.#state = 'ended';
     clearTimeout(this.#timer);
@@ -189,6 +188,7 @@ export class RenewingDevice implements Holder {
       try {
         if (login) await store.saveLogin({ ...this.#device.login, ...login });
         this.#device = await this.#open(store, !login);
+        if (this.#isSuspended) await this.#device.setSuspended(true);
       } catch (error) {
         await store.close();
         throw error;

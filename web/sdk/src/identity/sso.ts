@@ -15,6 +15,8 @@ export interface StartSsoOptions extends ServerOptions {
    * the first `server`, which must be listed in `http.public`.
    */
   port?: number;
+  /** For a phone app, the URL to which the browser returns instead. It must be listed in `oidc.return_urls`. */
+  returnUrl?: string;
 }
 /** Plain data, which a page can keep in sessionStorage while the user is at the provider. It must stay secret. */
 export interface SsoAttempt {
@@ -31,6 +33,8 @@ export interface IdentityLinkOptions {
   totp?: string;
   /** The browser returns to `http://127.0.0.1:PORT/`, where your program must listen. */
   port?: number;
+  /** See {@link StartSsoOptions.returnUrl}. */
+  returnUrl?: string;
   /** Without `port`, the public URL of the server to which the browser returns. The default is the first one. */
   origin?: string;
 }
@@ -68,14 +72,15 @@ export function providerUrl(url: unknown): string {
   throw new ChasquiError('INTERNAL', `invalid login URL "${String(url)}": check the server's identity provider`);
 }
 
-export async function startSso({ server, port }: StartSsoOptions): Promise<SsoAttempt> {
+export async function startSso({ server, port, returnUrl }: StartSsoOptions): Promise<SsoAttempt> {
   const servers = parseServers(server);
   const { state, verifier, challenge } = await newChallenge();
-  const origin = port === undefined ? servers[0] : undefined;
+  const origin = (port ?? returnUrl) === undefined ? servers[0] : undefined;
   const { url } = await postToAny(new Servers(servers), '/v1/sso/start', {
     code_challenge: challenge,
     state,
     port,
+    return_url: returnUrl,
     origin,
   });
   return { url: providerUrl(url), state, verifier, servers, origin };

@@ -5,7 +5,7 @@
 import { platform } from '#platform';
 import { asError, ChasquiError } from '../base/error.js';
 import { within } from '../base/within.js';
-import { authorization } from '../files/uploads.js';
+import { authorization } from '../net/authorization.js';
 import { sendRequest } from '../net/http_request.js';
 import { Backoff, isTransientOrRateLimited } from '../net/retry.js';
 import { Servers } from '../net/servers.js';

@@ -188,9 +188,23 @@ export class HttpApi {
    * Starts linking a single sign-on identity. Open the attempt's `url` in a browser, and then pass the attempt to
    * `confirmIdentityLink()` within ten minutes.
    */
-  async beginIdentityLink({ password, totp, port, origin }: IdentityLinkOptions): Promise<IdentityLinkAttempt> {
+  async beginIdentityLink({
+    password,
+    totp,
+    port,
+    returnUrl,
+    origin,
+  }: IdentityLinkOptions): Promise<IdentityLinkAttempt> {
     const { state, verifier, challenge } = await newChallenge();
-    const body = { password, totp: normalizeTotp(totp), code_challenge: challenge, state, port, origin };
+    const body = {
+      password,
+      totp: normalizeTotp(totp),
+      code_challenge: challenge,
+      state,
+      port,
+      return_url: returnUrl,
+      origin,
+    };
     const { url, ticket } = await this.call<{ url: unknown; ticket: string }>('POST', '/v1/me/identity', { body });
     return { url: providerUrl(url), state, verifier, ticket, origin };
   }

@@ -29,9 +29,11 @@ export async function sendRequest<Result>(
   authorization?: string,
 ): Promise<Result> {
   const { method, path, body, query = {}, idempotencyKey } = request;
-  const target = new URL(path, servers.current);
-  for (const [name, value] of Object.entries(query))
-    if (value !== undefined) target.searchParams.set(name, String(value));
+  // React Native's URL loses changes to `searchParams`.
+  const [, route = '', given] = /^([^?#]*)\??([^#]*)/.exec(path) ?? [];
+  const parameters = new URLSearchParams(given);
+  for (const [name, value] of Object.entries(query)) if (value !== undefined) parameters.set(name, String(value));
+  const search = parameters.toString();
   const headers = {
     ...(body && { 'Content-Type': 'application/json' }),
     ...(authorization && { Authorization: authorization }),
@@ -41,7 +43,7 @@ export async function sendRequest<Result>(
   const attempt = async (server: string): Promise<Result> => {
     const response = await servers.http[authorization ? 'askWithToken' : 'ask'](
       server,
-      target.pathname + target.search,
+      search ? `${route}?${search}` : route,
       init,
       responseMsMax,
     );

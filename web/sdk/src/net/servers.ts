@@ -27,7 +27,7 @@ export function parseServers(typed: string | string[] | undefined): string[] {
     throw new ChasquiError('INVALID_ARGUMENT', `too many servers: specify at most ${String(serversMax)}`);
   }
   return servers.map((text) => {
-    const url = parseUrl(text);
+    const url = parseUrl(text.toLowerCase()); // React Native's URL keeps the case.
     const isServer =
       url && /^https?:$/.test(url.protocol) && /^\/+$/.test(url.pathname) && !url.search && !url.username;
     if (!isServer) {

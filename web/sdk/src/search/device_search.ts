@@ -29,10 +29,11 @@ function termsOf(words: string, people: ReturnType<SearchHost['people']>): Term[
 }
 
 export async function searchDevice(host: SearchHost, query: SearchQuery): Promise<SearchResult> {
-  const { archive, user } = host;
+  const { user } = host;
+  const archive = host.archive?.search && host.archive;
   if (isEmptyQuery(query)) return { found: [], isComplete: true };
   // Without an archive, nothing can be found before the device knows its conversations.
-  if (!archive && !query.isLocal) await host.until(query.conversation ? 'online' : 'synced');
+  if (!host.archive && !query.isLocal) await host.until(query.conversation ? 'online' : 'synced');
   const { isOnline, isSynced } = host.connection();
   const terms = termsOf(query.words, host.people());
   const states = host.conversations(); // read first, because the archive grows meanwhile
@@ -47,7 +48,7 @@ export async function searchDevice(host: SearchHost, query: SearchQuery): Promis
   );
   // A gap may edit or delete the stored messages below it.
   const above = (id: string): number => (isOnline ? completeAbove(archive?.conversation(id)?.gaps) : 0);
-  const found = (await archive?.search(query, { terms, user, above })) ?? [];
+  const found = (await archive?.search?.(query, { terms, user, above })) ?? [];
   if (ranges.length === 0 && isSynced) return { found, isComplete: true };
   if (!isOnline || query.isLocal) return { found, isComplete: false };
 

@@ -1,5 +1,5 @@
 // The device's copy of the history, which lets an application open, scroll and search without a server.
-// browser_archive.ts implements it on IndexedDB. A store without one reads the history from the server.
+// row_archive.ts implements it. A store without one reads the history from the server.
 import type { ChasquiError } from '../base/error.js';
 import type { Event } from '../gen/proto/client_pb.js';
 import type { Erasure, Found, KeptConversation, KeptEvents, SearchQuery, Stretch } from '../device/news.js';
@@ -38,7 +38,8 @@ export interface Archive {
   // The stored events that modify the messages from `first` to `last`, even if those messages are not stored.
   remarks(conversation: string, first: number, last: number): Promise<Event[]>;
   // Returns the newest matches. `user` is the account's user ID. Only numbers `above` that of a conversation count.
-  search(
+  // If an archive lacks this method, the server searches.
+  search?(
     query: SearchQuery,
     context: { terms: Term[]; user: string; above: (conversation: string) => number },
   ): Promise<Found[]>;

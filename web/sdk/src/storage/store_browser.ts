@@ -104,11 +104,11 @@ export class StoreBrowser implements Store {
   }
 
   // `act` runs only if the store is still this tab's. ABORTED: it is another one's. Resolves once it is on disk.
-  #write(stores: string[], act: (transaction: IDBTransaction) => void, retriesMax?: number): Promise<void> {
+  #write(stores: string[], act: (transaction: IDBTransaction) => unknown, retriesMax?: number): Promise<void> {
     const body = async (transaction: IDBTransaction): Promise<void> => {
       if ((await result<unknown>(transaction.objectStore('notes').get('epoch'))) !== this.#epoch)
         throw displacedError();
-      act(transaction);
+      await act(transaction);
     };
     return this.#database.run([...stores, 'notes'], 'readwrite', body, retriesMax);
   }

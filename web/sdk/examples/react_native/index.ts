@@ -1,0 +1,6 @@
+import { registerRootComponent } from 'expo';
+
+import './host';
+import { App } from './App';
+
+registerRootComponent(App);

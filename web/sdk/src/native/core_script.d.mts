@@ -1,0 +1,2 @@
+// web/build generates this module from chasqui.wasm with web/core/to_script.js.
+export function instantiate(resolve: (name: string) => unknown): unknown;

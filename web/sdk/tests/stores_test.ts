@@ -1,0 +1,92 @@
+// The suite of all stores on a folder, in memory and on SQLite, and the faults that only SQLite has.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { temporaryFolder } from '../../../tests/harness/node/processes.mjs';
+import { About_Kind } from '../src/gen/proto/client_pb.js';
+import { setHost } from '../src/native/host.js';
+import { StoreFolder } from '../src/storage/store_folder.js';
+import { memoryStorage } from '../src/storage/store_memory.js';
+import { sqliteStorage } from '../src/storage/store_sqlite.js';
+import { SqliteProcess } from './sqlite_process.js';
+import { archiveCases, remark, runCase, storeCases, text, type Stores } from './store_suite.js';
+
+const folder = temporaryFolder();
+const pathOf = (name: string): string => join(folder, `${name}.db`);
+let latest: SqliteProcess;
+const sqlite = sqliteStorage((name) => Promise.resolve((latest = new SqliteProcess(pathOf(name)))));
+setHost({ storage: sqlite, random: randomBytes });
+
+const folders: Stores = {
+  open: (name) => StoreFolder.open(join(folder, name)),
+  forget: (name) => StoreFolder.forget(join(folder, name)),
+};
+for (const [kind, stores] of Object.entries({ folder: folders, memory: memoryStorage(), sqlite })) {
+  for (const [name, play] of Object.entries({ ...storeCases, ...(stores === sqlite && archiveCases) }))
+    test(`${kind}: ${name}`, () => runCase(stores, name, play));
+}
+
+function isOnDisk(name: string, content: string): boolean {
+  const files = readdirSync(folder).filter((file) => file.startsWith(`${name}.db`));
+  return files.some((file) => readFileSync(join(folder, file)).includes(content));
+}
+
+test('erased_content_leaves_the_files_of_sqlite', async () => {
+  const store = await sqlite.open('erased');
+  const secrets = ['in a message', 'in the journal', 'in a file'];
+  store.archive?.add('a', text(1, 'in a message'));
+  await store.append([Buffer.from('in the journal')], []);
+  await store.keepFile(new Blob(['in a file'.repeat(500_000)]));
+  assert.deepEqual(secrets.filter(isOnDisk.bind(null, 'erased')), secrets);
+  store.archive?.add('a', remark(2, 1, About_Kind.DELETION));
+  await store.replace([]);
+  await store.forgetFiles(() => false);
+  assert.deepEqual(secrets.filter(isOnDisk.bind(null, 'erased')), []);
+  assert(statSync(pathOf('erased')).size < 100_000);
+  await store.close();
+});
+
+test('a_second_process_displaces_the_first', async () => {
+  const [first, second] = [await sqlite.open('shared'), await sqlite.open('shared')];
+  await assert.rejects(first.append([Buffer.from('stale')], []), { code: 'ABORTED' });
+  await first.close();
+  await assert.rejects(first.reopen(), { code: 'ABORTED' });
+  await second.append([Buffer.from('current')], []);
+  await second.close();
+  const third = await second.reopen();
+  assert.deepEqual(third.records, [new TextEncoder().encode('current')]);
+  await third.close();
+});
+
+test('a_full_disk_fails_one_write_and_leaves_no_part_of_it', async () => {
+  const store = await sqlite.open('full');
+  await store.append([Buffer.from('before')], []);
+  await latest.query('PRAGMA max_page_count = 1500');
+  await assert.rejects(store.keepFile(new Blob([new Uint8Array(9e6)])), { code: 'RESOURCE_EXHAUSTED' });
+  await assert.rejects(store.replace([new Uint8Array(9e6)]), { code: 'RESOURCE_EXHAUSTED' });
+  assert.deepEqual(await latest.query('SELECT count(*) AS chunks FROM chunks'), [{ chunks: 0 }]);
+  await store.append([Buffer.from('after')], []);
+  await store.close();
+  const again = await store.reopen();
+  assert.equal(Buffer.concat(again.records).toString(), 'beforeafter');
+  await again.close();
+});
+
+test('a_database_that_is_not_a_current_store_is_refused_and_not_changed', async () => {
+  const run = async (name: string, sql: string): Promise<unknown[]> => {
+    const database = new SqliteProcess(pathOf(name));
+    return database.query(sql).finally(() => database.close());
+  };
+  await run('foreign', 'CREATE TABLE notes AS SELECT 1 AS own');
+  await assert.rejects(sqlite.open('foreign'), /has other data/);
+  await assert.rejects(sqlite.forget('foreign'), /has other data/);
+  assert.deepEqual(await run('foreign', 'SELECT * FROM notes'), [{ own: 1 }]);
+  await (await sqlite.open('future')).close();
+  await run('future', 'PRAGMA user_version = 2');
+  await assert.rejects(sqlite.open('future'), /format 2, which is too new/);
+  writeFileSync(pathOf('damaged'), 'not a database '.repeat(100));
+  await assert.rejects(sqlite.open('damaged'), { code: 'DATA_LOSS' });
+});
