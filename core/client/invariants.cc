@@ -88,6 +88,11 @@ void Outbox::check_invariants(const Requests& requests) const {
   CHASQUI_ASSERT(in_flight_ == requests.count(Asked::Send), "each message in flight has a request that can time out");
   CHASQUI_ASSERT(files_under_way_.size() <= files_at_once_max, "uploads are bounded");
   CHASQUI_ASSERT(doubted_.size() <= files_under_way_.size(), "a doubted upload holds up the next one");
+  for (const auto& [conversation, upload] : files_under_way_) {
+    const OutboxSeq ticket = upload.first;
+    const auto waits = [ticket](const Entry& entry) { return entry.ticket == ticket && entry.is_unfinished; };
+    CHASQUI_ASSERT(std::ranges::any_of(lanes_.at(conversation).entries, waits), "a message waits for each upload");
+  }
   CHASQUI_ASSERT(unfinished_ == 0 || wrote_unfinished_, "the journal holds each unfinished message");
   retries_.check_invariants();
   files_later_.check_invariants();

@@ -308,6 +308,7 @@ void Outbox::drop(const ConversationId& conversation, Lane& lane, OutboxSeq tick
   record.mutable_answered()->set_ticket(ticket.value());
   record.mutable_answered()->set_seq(seq.value());
   hold_beyond_window(conversation, lane, it->number, journal_.write(record));
+  if (it->is_unfinished) abandon_upload(conversation, ticket);
   remove(conversation, lane, it, seq);
 }
 

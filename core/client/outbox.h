@@ -254,6 +254,7 @@ class Outbox {
   void record_sent(const ConversationId& conversation, Entry& entry);  // It leaves only once that record is synced.
   static void describe(const ConversationId& conversation, const Entry& entry, JournalSent& sent);
   void drop(const ConversationId& conversation, Lane& lane, OutboxSeq ticket, Seq seq);
+  void abandon_upload(const ConversationId& conversation, OutboxSeq ticket);
   void hold_beyond_window(const ConversationId& conversation, Lane& lane, OutboxSeq answered, std::uint64_t record);
   void back_off(const ConversationId& conversation, Lane& lane, const Error& error, MonoTime now);
   SendVerdict out_of_range(const ConversationId& conversation, Lane& lane, const Entry& entry, const Error& error,

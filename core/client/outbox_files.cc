@@ -61,6 +61,15 @@ bool Outbox::land_file(const ConversationId& conversation, OutboxSeq ticket, std
   return true;
 }
 
+// The upload's result is ignored from now on, and the conversation's next file need not wait for it.
+void Outbox::abandon_upload(const ConversationId& conversation, OutboxSeq ticket) {
+  if (const auto it = files_under_way_.find(conversation); it != files_under_way_.end() && it->second.first == ticket) {
+    files_under_way_.erase(it);
+    doubted_.erase(conversation);
+  }
+  files_wanted_.insert(conversation);
+}
+
 void Outbox::on_file_brought(const ConversationId& conversation, OutboxSeq ticket, std::uint32_t place,
                              const Attachment& attachment, MonoTime now) {
   CHASQUI_ASSERT(is_there(attachment), "a file that was brought has a hash");

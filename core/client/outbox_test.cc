@@ -99,6 +99,22 @@ TEST_F(OutboxTest, a_compacted_journal_knows_what_was_overtaken) {
   EXPECT_EQ(restarted.drop_overtaken(chat), std::vector{refused});
 }
 
+TEST_F(OutboxTest, the_upload_of_an_overtaken_message_does_not_hold_up_the_next_file) {
+  Payload photo;
+  photo.mutable_files()->add_attachments();
+  const OutboxSeq overtaken = *outbox.send(chat, photo.SerializeAsString(), Seq(), false, {"first.jpg"});
+  send("b");
+  ASSERT_TRUE(outbox.send(chat, photo.SerializeAsString(), Seq(), false, {"second.jpg"}).ok());
+  sync();
+  ASSERT_TRUE(outbox.next_file(now).has_value());
+  outbox.on_device_changed();
+  Event stored;
+  stored.set_digest(std::string(view(blake2b_256("b"))));
+  ASSERT_TRUE(outbox.found(chat, stored, Seq(1)).has_value());
+  ASSERT_EQ(outbox.drop_overtaken(chat), std::vector{overtaken});
+  EXPECT_EQ(outbox.next_file(now).value_or(FileToBring{}).reference, "second.jpg");
+}
+
 TEST_F(OutboxTest, only_a_message_that_may_have_expired_is_given_up) {
   constexpr std::int64_t day_ms = 86'400'000;
   Payload change;

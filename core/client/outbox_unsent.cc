@@ -55,11 +55,6 @@ void Outbox::drop_local(const ConversationId& conversation, OutboxSeq ticket, Se
   Lane& lane = lanes_[conversation];
   drop(conversation, lane, ticket, seq);
   if (number != OutboxSeq()) move_up(conversation, lane, number);
-  if (const auto it = files_under_way_.find(conversation); it != files_under_way_.end() && it->second.first == ticket) {
-    files_under_way_.erase(it);
-    doubted_.erase(conversation);
-  }
-  files_wanted_.insert(conversation);
   ready_.insert(conversation);
 }
 
