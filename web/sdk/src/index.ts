@@ -1,4 +1,4 @@
-// @chasqui/client: an account of a Chasqui server, in Node.js, browsers and React Native. docs/reference/sdk.md shows how.
+// @chasqui/client: an account of a Chasqui server, in Node.js, browsers and React Native. See docs/reference/sdk.md.
 export { Account } from './account.js';
 export type { AccountEvents } from './account_events.js';
 export type { Action, PendingAction, Refusal } from './chat/actions.js';

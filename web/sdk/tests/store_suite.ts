@@ -1,4 +1,4 @@
-// What every store must do. stores_test.ts runs it on a folder, in memory and on SQLite, and stores_page.ts on IndexedDB.
+// What every store must do. stores_test.ts runs it in Node.js, and stores_page.ts on IndexedDB.
 import { create, fromBinary, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
 
 import type { Erasure } from '../src/device/news.js';

@@ -22,9 +22,9 @@ export interface StoreOptions {
    */
   store: string;
   /**
-   * In a browser or on SQLite, fetches the latest messages of a long backlog first, and the rest afterwards. The account emits
-   * no events for the rest, so use it with `timeline()` and `chatList()`. Pass it each time you open the store. The tab
-   * that holds the store decides.
+   * In a browser or on SQLite, fetches the latest messages of a long backlog first, and the rest afterwards. The
+   * account emits no events for the rest, so use it with `timeline()` and `chatList()`. Pass it each time you open the
+   * store. The tab that holds the store decides.
    */
   recentFirst?: boolean;
   /**

@@ -12,7 +12,7 @@ import {
   type GroupChange,
   type Payload,
 } from '../gen/proto/client_pb.js';
-import { detailsOf, type ChangeDetails } from '../groups/group_change.js';
+import { detailsOf, peopleOf, type ChangeDetails } from '../groups/group_change.js';
 import type { Person } from '../people/person.js';
 
 export interface Place {
@@ -76,24 +76,6 @@ const degree = 1e7;
 
 export type PayloadContent = Payload['content'];
 
-// Whom a change of a group is about.
-export function peopleOf({ what }: GroupChange): bigint[] {
-  switch (what.case) {
-    case 'create':
-      return what.value.members;
-    case 'add':
-      return what.value.users.filter((user) => !what.value.invited.includes(user));
-    case 'remove':
-    case 'setRole':
-    case 'mute':
-    case 'liftBan':
-    case 'answer':
-      return [what.value.user];
-    default:
-      return [];
-  }
-}
-
 const pictureHashBytes = 32;
 
 // By what a group's picture is known: it changes with it. "": there is none.
@@ -156,25 +138,6 @@ export function contentOf(payload: Payload, links: FileLinks, person: (user: big
       return { kind: 'sealed', bytes: content.value };
     default:
       return { kind: 'unknown' };
-  }
-}
-
-// core/shard/message_query.cc searches the same text.
-export function searchTextOf({ content, linkPreview }: Payload): string {
-  switch (content.case) {
-    case 'text':
-      if (!linkPreview || !content.value.includes(linkPreview.url)) return content.value;
-      return [content.value, linkPreview.title, linkPreview.description].filter(Boolean).join('\n');
-    case 'files':
-      return [content.value.caption, ...content.value.attachments.map(({ name }) => name)].join('\n');
-    case 'poll':
-      return [content.value.question, ...content.value.options].join('\n');
-    case 'location':
-      return content.value.name;
-    case 'contact':
-      return [content.value.name, content.value.phone].filter(Boolean).join('\n');
-    default:
-      return '';
   }
 }
 

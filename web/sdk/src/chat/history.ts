@@ -1,5 +1,5 @@
 // Pages of a conversation: from what is kept here, if that is all there is, else from the server.
-import { peopleOf } from './contents.js';
+import { peopleOf } from '../groups/group_change.js';
 import type { ConversationHost } from './conversation_host.js';
 import { ChasquiError, lostError } from '../base/error.js';
 import type { Event } from '../gen/proto/client_pb.js';

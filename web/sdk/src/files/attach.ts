@@ -24,7 +24,8 @@ export interface FileDetails {
 }
 /**
  * An attachment. The SDK keeps a copy of a `File`, `Blob` or `Uint8Array` in its store until the message is accepted. A
- * string is a path in Node.js: do not modify or delete that file until then. In React Native it is a URI, and is copied.
+ * string is a path in Node.js: do not modify or delete that file until then.
+ * In React Native it is a URI, and the file is copied.
  */
 export type FileToSend = Blob | Uint8Array | string | FileDetails;
 

@@ -73,3 +73,21 @@ export function changedPermissionsOf(changed: ChangedPermissions): ChangeDetails
   }
   return result;
 }
+
+// Whom a change of a group is about.
+export function peopleOf({ what }: GroupChange): bigint[] {
+  switch (what.case) {
+    case 'create':
+      return what.value.members;
+    case 'add':
+      return what.value.users.filter((user) => !what.value.invited.includes(user));
+    case 'remove':
+    case 'setRole':
+    case 'mute':
+    case 'liftBan':
+    case 'answer':
+      return [what.value.user];
+    default:
+      return [];
+  }
+}

@@ -1,7 +1,7 @@
 // What a pending or refused change of a group concerns, and whether the group already is as the change asks.
 import { toHex } from '../base/bytes.js';
-import { peopleOf, type Content } from '../chat/contents.js';
 import type { GroupChange } from '../gen/proto/client_pb.js';
+import { peopleOf } from './group_change.js';
 import { roleName, type GroupInfo, type GroupLink, type Role } from './group_info.js';
 
 /**
@@ -28,7 +28,7 @@ export interface GroupIntent {
 // The part of Group that isReached() reads.
 interface KnownGroup {
   isMember: boolean;
-  last: { content: Content } | undefined;
+  last: { content: { kind: string; what?: string } } | undefined;
   knownInfo: GroupInfo | undefined;
   inviteLinks: GroupLink[] | undefined;
   may(action: 'manageLinks'): boolean | undefined;

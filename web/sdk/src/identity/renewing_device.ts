@@ -68,7 +68,7 @@ export class RenewingDevice implements Holder {
         this.#onExpired();
         await within(requestWaitMsMax, this.#renewing ?? Promise.resolve());
       }
-      while (this.#reopening) await this.#reopening;
+      await this.#untilOpen();
       // An HTTP request does not depend on its device, and may have taken effect.
       if (device === this.#device || (name === 'http' && code !== 'UNAUTHENTICATED')) throw thrown;
       return this.ask(name, args);
@@ -82,6 +82,9 @@ export class RenewingDevice implements Holder {
     await this.#device.close();
   }
 
+  async #untilOpen(): Promise<void> {
+    while (this.#reopening) await this.#reopening;
+  }
   #stop(): void {
     this.#state = 'ended';
     clearTimeout(this.#timer);

@@ -1,7 +1,7 @@
 // The unit of the search index: the folded text of the messages in one range of numbers of one conversation.
 import { fromBinary } from '@bufbuild/protobuf';
 
-import { searchTextOf } from '../chat/contents.js';
+import { searchTextOf } from './search_text.js';
 import { folded } from '../base/folded.js';
 import { About_Kind, PayloadSchema, type Event, type Payload } from '../gen/proto/client_pb.js';
 import { applyEdit, isCallStep, isRemark } from '../chat/remarks.js';
