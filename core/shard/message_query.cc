@@ -25,7 +25,7 @@ client::Payload with_edit(client::Payload original, client::Payload edit) {
   return edit;
 }
 
-// The same text as searchTextOf() in web/sdk/src/chat/contents.ts.
+// The same text as searchTextOf() in web/sdk/src/search/search_text.ts.
 std::string folded_display_text(const client::Payload& payload) {
   std::string text;
   const auto add = [&text](const std::string& line) {
