@@ -8,6 +8,14 @@
 #include "sim/virtual_node.h"
 
 namespace chasqui::sim {
+namespace {
+
+std::string token_hash_of(std::string_view url) {
+  constexpr std::string_view app = "app://phone/";
+  return std::string(view(blake2b_256(url.substr(url.starts_with(app) ? app.size() : 0))));
+}
+
+}  // namespace
 
 std::string Pushes::target_name(UserId user, DeviceId device) {
   return absl::StrCat("device ", device.value(), " of user ", user.value());
@@ -51,7 +59,7 @@ void Pushes::committed(const LoggedCommand& command, const EntryCommitted& entry
     if (!set->command.has_subscription()) target.due.clear();
     const std::string& url = set->command.subscription().endpoint();
     committed_urls_.emplace(user, url);
-    require(!url.starts_with("app://") || token_owners_.contains(std::string(view(blake2b_256(url)))),
+    require(!url.starts_with("app://") || token_owners_.contains(token_hash_of(url)),
             absl::StrCat("user ", user.value()), "has subscribed with an app's token that nobody owns");
     follow_subscriptions(user);
   } else if (const auto* result = std::get_if<LoggedPushResult>(&command)) {
@@ -149,7 +157,7 @@ void Pushes::follow_token_owners(const log::Transaction& transaction) {
 }
 
 std::optional<Time> Pushes::displaced_at(UserId user, DeviceId device, const std::string& url) const {
-  const auto owner = token_owners_.find(std::string(view(blake2b_256(url))));
+  const auto owner = token_owners_.find(token_hash_of(url));
   if (owner == token_owners_.end() || (owner->second.user == user && owner->second.device == device))
     return std::nullopt;
   return owner->second.since;

@@ -118,7 +118,7 @@ class Pushes : public ApiInvariant {
     DeviceId device;
     Time since = 0;
   };
-  std::map<std::string, TokenOwner> token_owners_;  // by the hash of the endpoint
+  std::map<std::string, TokenOwner> token_owners_;  // by the hash of the token
   std::map<UserId, std::string> public_keys_;
   bool has_clock_frozen_ = false;
 };

@@ -12,8 +12,9 @@
 namespace chasqui::api {
 namespace {
 
+// The app's name is left out, because an operator can give one app several names.
 std::string token_owner_key(const Call& call, const std::string& endpoint) {
-  const Digest hash = blake2b_256(endpoint);
+  const Digest hash = blake2b_256(endpoint.substr(endpoint.find('/', std::size("app://") - 1) + 1));
   return shard::hashed_record_key(call.shards(), Table::PushTokens, view(hash));
 }
 

@@ -96,7 +96,9 @@ class Fcm final : public AppService {
   // Android displays a "notification" without waking the app, so only a plain preview has one.
   [[nodiscard]] outbound::Request request(const AppPush& push, std::int64_t now_s) const override {
     using boost::json::object;
-    object data{{"body", push.body}};
+    // A sender's text stays out of `data`, because Expo replaces all of it with a `body` that is valid JSON.
+    object data;
+    if (push.tag.empty()) data["body"] = push.body;
     if (!push.ciphertext.empty()) data["chasqui"] = push.ciphertext;
     if (!push.conversation.empty()) data["conversation"] = push.conversation;
     object android{{"priority", "high"}, {"ttl", absl::StrCat(push.lifetime_s, "s")}};
@@ -174,8 +176,8 @@ absl::StatusOr<std::shared_ptr<AppService>> open_fcm(const PushAppConfig& config
       std::string_view(service_account).substr(service_account.starts_with("\xEF\xBB\xBF") ? 3 : 0));
   for (const char* name : {"project_id", "client_email", "private_key", "token_uri"}) {
     if (!account || outbound::string_member(*account, name).empty())
-      return absl::InvalidArgumentError(
-          absl::StrCat("it is not the JSON of a service account, which has \"", name, "\""));
+      return absl::InvalidArgumentError(absl::StrCat("it is not the JSON of a service account, which has \"", name,
+                                                     "\" and differs from google-services.json"));
   }
   const auto token_url = outbound::parse_url(outbound::string_member(*account, "token_uri"));
   if (!token_url.ok() || !token_url->is_https) return absl::InvalidArgumentError("its token_uri is not an HTTPS URL");

@@ -131,7 +131,8 @@ absl::StatusOr<SubscriptionKeys> parse_subscription_keys(std::string_view p256dh
   SubscriptionKeys keys{decode_any_base64(p256dh), decode_any_base64(auth)};
   if (!decode_point(keys.public_key)) {
     return absl::InvalidArgumentError(
-        "keys.p256dh is not a P-256 public key: send an uncompressed point of 65 bytes in base64url");
+        "keys.p256dh is not a P-256 public key: send an uncompressed point of 65 bytes in base64url. Only a phone "
+        "app with plain_previews needs none");
   }
   if (keys.auth_secret.size() != kAuthSecretBytes) {
     return absl::InvalidArgumentError(

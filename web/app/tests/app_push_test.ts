@@ -143,6 +143,10 @@ test('a_registration_waits_for_a_connection_and_the_last_one_wins', async () => 
   await account.api.call('POST', `${route}/test`);
   assert.doesNotMatch(JSON.stringify(vendors.to(token).at(-1)?.body), /"chasqui"/);
   await assert.rejects(registerPush(account, { app: 'watch', token, keys }), /knows no app "watch"/);
+  await assert.rejects(
+    registerPush(account, { app: 'android', token: 'ExponentPushToken[x]' }),
+    /getDevicePushTokenAsync/,
+  );
   await unregisterPush(account);
   await assert.rejects(account.api.call('POST', `${route}/test`));
 });
@@ -210,6 +214,7 @@ test('firebase_admin_sends_the_same_request', async () => {
   const phone = await Phone.create('plain_android');
   const ours = await phone.receive('hello');
   const { data, apns } = ours.body['message'] as { data: { conversation: string }; apns: { headers: object } };
+  assert.deepEqual(Object.keys(data), ['chasqui', 'conversation']);
   const httpAgent = new Agent();
   const { hostname: host, port } = new URL(vendors.origin);
   Object.assign(httpAgent, {
@@ -293,7 +298,7 @@ test('only_an_ended_token_loses_its_subscription', async () => {
 
 test('the_next_user_of_a_phone_gets_nothing_of_the_previous_one', async () => {
   const previous = await Phone.create('plain_ios');
-  const next = await Phone.create('plain_ios', previous.token);
+  const next = await Phone.create('ios', previous.token); // the same app under another name
   await previous.write('private');
   await until('the end of the subscription', async () => !(await previous.status()).is_subscribed);
   await next.receive('welcome');

@@ -133,7 +133,7 @@ test('a_phone_app_returns_only_to_a_listed_url', async (context) => {
   const tab = await visitor.page.context().newPage();
   context.after(() => tab.close());
   await tab.goto(attempt.url);
-  await tab.getByLabel('Acme user').fill('ana');
+  await tab.getByLabel('Acme user').fill('paula');
   const returned = tab.waitForResponse(/\/v1\/sso\/callback/);
   await tab.getByRole('button', { name: 'Allow' }).click({ noWaitAfter: true });
   const redirect = await returned;
@@ -141,8 +141,8 @@ test('a_phone_app_returns_only_to_a_listed_url', async (context) => {
   const callback = redirect.headers()['location'] ?? '';
   assert(callback.startsWith(`${returnUrl}?state=`));
   const phone = server.use(await Account.loginBySso({ attempt, callback, store: server.store('phone') }));
-  assert.equal(phone.me.handle, handle);
-  await phone.logOut();
+  assert.equal(phone.me.handle, 'paula');
+  await phone.close();
   await configure();
   assert.equal((await until(() => fetch(redirect.url(), { redirect: 'manual' }).catch(() => undefined))).status, 400);
 });
