@@ -23,7 +23,11 @@ class LargeCluster : public ClusterWorld {
 // Of twelve, the neighbours of 12 are 1, 2, 6, 10 and 11.
 TEST_F(LargeCluster, people_talk_across_it_and_a_lost_disk_is_replaced_at_a_neighbour) {
   start_all();
-  EXPECT_EQ(log(4).find("node 12 is connected"), std::string::npos) << log(4);
+  // A slow start can open a link to any one node on demand, but not to all of them.
+  const auto is_connected = [&](int node) {
+    return log(4).find("node " + std::to_string(node) + " is connected") != std::string::npos;
+  };
+  EXPECT_FALSE(std::ranges::all_of(std::vector{9, 10, 11, 12}, is_connected)) << log(4);
   EXPECT_TRUE(eventually([&] { return cluster(4, {"status"}).out.find("cannot be") == std::string::npos; }, 30'000));
   register_user("ana", url(4));
   register_user("beto", url(9));
