@@ -629,7 +629,8 @@ export class Account extends Emitter<AccountEvents> {
    * filter, the words may be empty.
    *
    * A browser searches its store, even offline, and asks the server only for what it lacks. Node.js always asks the
-   * server, and waits until the account has synced. Use `searchPage()` to learn whether the result is complete.
+   * server, and waits until the account has synced. React Native asks it only while connected. Use `searchPage()` to
+   * learn whether the result is complete.
    */
   async search(words: string, options: SearchOptions = {}): Promise<Message[]> {
     return options.limit === 0 ? [] : (await this.searchPage(words, { ...options, cursor: undefined })).messages;
@@ -656,11 +657,11 @@ export class Account extends Emitter<AccountEvents> {
   /**
    * Disconnects until `resume()`, for an app that moves to the background. It first waits up to `timeoutMs` (default
    * 3000) for the server to accept the queued messages, and resolves once the rest are stored. The account remains
-   * usable as if it were offline. In a browser, this applies to all tabs.
+   * usable as if it were offline. In a browser, this applies to all tabs, until another takes over the store.
    */
   async suspend({ timeoutMs = suspendMs } = {}): Promise<void> {
     const resumes = this.#resumes;
-    await this.#outbox.flush(timeoutMs, () => this.#hasUnsavedSettings());
+    await this.#outbox.flush(timeoutMs, () => false);
     await this.#outbox.stored();
     await this.#inbox.acknowledge();
     if (resumes === this.#resumes) await this.ask('setSuspended', true);

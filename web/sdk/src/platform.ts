@@ -121,6 +121,7 @@ export interface FileResponse extends Pick<Response, 'ok' | 'status' | 'headers'
 // Replaces the parts of file handling that need a full Blob, streaming requests or WebAssembly's speed.
 export interface NativeFiles {
   blobOf(parts: (Blob | Uint8Array)[], type?: string): Blob;
+  nameOf(uri: string): string;
   // Requests the bytes from `offset` on.
   fetch(url: string, offset: number, signal: AbortSignal): Promise<FileResponse>;
   // Undefined if hashing is too slow here. Files are then transferred without a checksum.

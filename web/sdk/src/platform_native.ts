@@ -1,13 +1,14 @@
 // React Native, and any other engine with its globals. The app supplies the rest (native/host.ts).
+import { typeName } from './base/checks.js';
 import { ChasquiError } from './base/error.js';
 import { instantiate as instantiateCore } from './native/core_script.mjs';
 import { fromHost, hostHash } from './native/host.js';
-import { readHostFile } from './native/host_files.js';
+import { fileNameOf, readHostFile } from './native/host_files.js';
 import { instantiate as instantiateMetadata } from './native/metadata_script.mjs';
 import { blobOfParts } from './native/parts_blob.js';
 import { fetchInRanges } from './native/ranged_fetch.js';
 import { openWebSocket } from './net/websocket.js';
-import type { Module, Platform, Socket, SocketListener } from './platform.js';
+import type { Module, Platform } from './platform.js';
 
 const heldStores = new Set<string>();
 
@@ -19,22 +20,11 @@ function claim(name: string): () => void {
   return () => void heldStores.delete(name);
 }
 
-function random(count: number): Uint8Array {
-  const bytes: unknown = fromHost('random')(count);
+function checked(name: string, count: number, bytes: unknown): Uint8Array {
   if (ArrayBuffer.isView(bytes) && bytes.byteLength === count)
     return new Uint8Array(bytes.buffer, bytes.byteOffset, count);
-  throw new ChasquiError('INVALID_ARGUMENT', `useHost(): random(${String(count)}) must return that many bytes at once`);
-}
-
-// React Native sends the server's own URL as the origin, and reports the status of a refused handshake in the reason.
-function connect(url: string, listener: SocketListener): Socket {
-  return openWebSocket(url, {
-    ...listener,
-    closed(why, comeAfterMs, isUpgradeDropped) {
-      if (!/\b403\b/.test(why)) return listener.closed(why, comeAfterMs, isUpgradeDropped);
-      listener.closed('the connection was refused with HTTP 403: list this URL in http.public', comeAfterMs, false);
-    },
-  });
+  const expected = `${name}() must return a Uint8Array of ${String(count)} bytes`;
+  throw new ChasquiError('INVALID_ARGUMENT', `useHost(): ${expected}, but its result is of type ${typeName(bytes)}`);
 }
 
 function moduleOf(instantiate: typeof instantiateCore): () => Promise<Module> {
@@ -43,12 +33,12 @@ function moduleOf(instantiate: typeof instantiateCore): () => Promise<Module> {
 
 export const platform: Platform = {
   name: 'app',
-  random,
-  sha256: async (text) => new Uint8Array(await fromHost('sha256')(new TextEncoder().encode(text))),
+  random: (count) => checked('random', count, fromHost('random')(count)),
+  sha256: async (text) => checked('sha256', 32, await fromHost('sha256')(new TextEncoder().encode(text))),
   module: moduleOf(instantiateCore),
   metadataModule: moduleOf(instantiateMetadata),
-  files: { blobOf: blobOfParts, fetch: fetchInRanges, hash: hostHash },
-  connect,
+  files: { blobOf: blobOfParts, nameOf: fileNameOf, fetch: fetchInRanges, hash: hostHash },
+  connect: openWebSocket,
   async join({ store: name }, hold) {
     const release = claim(name);
     try {

@@ -5,11 +5,11 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { after, afterEach, test } from 'node:test';
 
 import { Account, type Message } from '@chasqui/client';
-import { blobOf, memoryStorage, useHost } from '@chasqui/client/native';
+import { blobOf, memoryStorage, sqliteStorage, useHost } from '@chasqui/client/native';
 import { blake2b } from '@noble/hashes/blake2';
 
 import { until } from '../../../tests/harness/node/until.mjs';
-import { host } from './native_host_child.js';
+import { AppWebSocket, host } from './native_host_child.js';
 import { password, Server } from './server.js';
 
 const server = await Server.start({ 'limits.profile': 'bench' });
@@ -37,6 +37,22 @@ test('a_queued_file_is_a_copy_and_downloads_in_ranges', async () => {
   assert(content.equals((await file?.bytes((doneBytes) => progress.push(doneBytes))) ?? Buffer.alloc(0)));
   assert.deepEqual([file?.name, file?.type, progress[0]], ['video.mp4', 'video/mp4', 256 * 1024]);
   await assert.rejects(toBeto.send('', { files: [path] }).until('stored'), { code: 'NOT_FOUND' });
+});
+
+test('a_uri_gives_its_decoded_name_and_a_missing_file_is_named', async () => {
+  const size = (uri: string): Promise<number> => Promise.resolve(uri.includes('gone') ? 0 : 1);
+  useHost({ ...host, files: { size, read: () => Promise.resolve(Uint8Array.of(1)) } });
+  const files = ['file:///a/my%20photo.jpg', 'content://b/primary%3ADCIM%2Fc.jpg', 'file:///100%.txt', '/a%20b'];
+  const sent = await toBeto.send('', { files }).until('accepted');
+  assert.equal(sent.files.map(({ name }) => name).join(), 'my photo.jpg,c.jpg,100%.txt,a%20b');
+  await assert.rejects(toBeto.send('', { files: ['file:///gone'] }).until('stored'), /cannot read file:\/\/\/gone/);
+});
+
+test('an_origin_that_the_server_does_not_know_names_the_setting', async (context) => {
+  AppWebSocket.origin = 'https://chat.example.org';
+  context.after(() => (AppWebSocket.origin = undefined));
+  const eva = await server.register('eva');
+  await until('the diagnosis', () => eva.trouble.includes('http.public must list this URL'));
 });
 
 test('a_supplied_hash_verifies_uploads_and_downloads', async () => {
@@ -105,5 +121,10 @@ test('an_account_in_memory_survives_a_reopening', async () => {
 test('a_wrong_host_is_refused_with_its_cause', async () => {
   assert.throws(() => useHost({ ...host, storage: {} as never }), /host\.storage\.open must be a function/);
   useHost({ ...host, random: (count) => Promise.resolve(randomBytes(count)) as never });
-  await assert.rejects(server.register('dora'), /random\(32\) must return that many bytes at once/);
+  await assert.rejects(server.register('dora'), /random\(\) must return a Uint8Array of 32 bytes.*Promise/);
+  for (const rows of [{ rows: [] }, [[0, 0, 0]]] as never[]) {
+    const database = { query: () => Promise.resolve(rows), close: () => Promise.resolve() };
+    useHost({ ...host, storage: sqliteStorage(() => Promise.resolve(database)) });
+    await assert.rejects(server.open('dora'), /query\(\) must return an array of rows/);
+  }
 });

@@ -7,11 +7,13 @@ import { WebSocket } from 'ws';
 
 import { SqliteProcess } from './sqlite_process.js';
 
-// Like React Native's, it sends the server's URL as its origin, and gives the cause of a failure as the reason.
-class AppWebSocket extends WebSocket {
+// Like React Native's, it sends the server's URL as its origin.
+export class AppWebSocket extends WebSocket {
+  static origin: string | undefined;
+
   constructor(url: string, protocol: string) {
-    super(url, protocol, { origin: new URL(url.replace('ws', 'http')).origin });
-    this.on('error', (error) => this.emit('close', 1006, Buffer.from(error.message)));
+    super(url, protocol, { origin: AppWebSocket.origin ?? new URL(url.replace('ws', 'http')).origin });
+    this.on('error', () => undefined); // A close event follows.
   }
 }
 Object.assign(globalThis, { WebSocket: AppWebSocket });

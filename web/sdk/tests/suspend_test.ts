@@ -32,6 +32,19 @@ test('what_was_sent_leaves_first_and_the_rest_waits_for_resume', async () => {
   assert.deepEqual(received, ['before', 'during']);
 });
 
+test('suspending_needs_no_timer_because_android_stops_them', async (context) => {
+  const fede = await server.register('fede');
+  fede.on('message', () => undefined);
+  const chat = await fede.conversation('beto');
+  await chat.send('first').until('accepted');
+  const held = context.mock.method(globalThis, 'setTimeout', () => undefined);
+  const last = chat.send('bye');
+  await fede.suspend();
+  context.mock.restoreAll();
+  for (const call of held.mock.calls) (call.arguments[0] as () => void)();
+  assert.deepEqual([last.number, fede.isOnline], [2, false]);
+});
+
 test('a_resume_overtakes_a_suspend_that_is_waiting_for_the_server', async () => {
   const carla = await server.register('carla');
   const chat = await carla.conversation('beto');

@@ -20,7 +20,7 @@ export function Chat({ conversation }: { conversation: Conversation }): ReactNod
     setDraft('');
   };
   return (
-    <KeyboardAvoidingView behavior="padding" style={{ flex: 1, marginVertical: 48, marginHorizontal: 16 }}>
+    <KeyboardAvoidingView behavior="padding" style={{ flex: 1 }}>
       <FlatList
         inverted
         data={newestFirst}

@@ -22,6 +22,7 @@ export class Outbox {
   readonly #unqueued = new Map<string, Message>(); // by idempotency key, until the device has queued them
   readonly #queued = new Map<string, Message>(); // by keyOf()
   readonly #storing = new Set<Promise<void>>();
+  readonly #wakers: (() => void)[] = []; // one for each flush() that waits
   readonly #turns = new WeakMap<Conversation, Promise<unknown>>();
 
   constructor(host: ConversationHost, observer: Observer) {
@@ -38,7 +39,7 @@ export class Outbox {
   remove(place: Place): Message | undefined {
     const message = this.get(place);
     this.#queued.delete(keyOf(place));
-    this.#observer.onChanged();
+    this.#onChanged();
     return message;
   }
 
@@ -48,7 +49,7 @@ export class Outbox {
     const { generation } = this.#host.restores;
     const key = toHex(this.#host.random(16));
     this.#unqueued.set(key, message);
-    this.#observer.onChanged();
+    this.#onChanged();
     const prepared = Promise.resolve(draft.amends ? undefined : this.#turns.get(conversation)).then(prepareFiles);
     const storing = prepared
       .then((files) => this.#host.ask('send', { ...draft, files, conversation: conversation.id, key, generation }))
@@ -79,7 +80,7 @@ export class Outbox {
     const message = this.#unqueued.get(sent.key) ?? conversation.left(sent);
     this.#queued.set(keyOf(sent), message);
     if (sent.amends) this.get({ ...sent, outboxSeq: sent.amends })?.onAmendment(message);
-    this.#observer.onChanged();
+    this.#onChanged();
     if (!this.#unqueued.delete(sent.key)) return message;
     message.outboxSeq = sent.outboxSeq;
     message.adopt(sent.payload);
@@ -97,7 +98,7 @@ export class Outbox {
   }
   // Another tab has received the response to this message.
   #settle(message: Message, id: string): void {
-    this.#observer.onChanged();
+    this.#onChanged();
     const refusal = this.#observer.find(id);
     if (refusal) this.#observer.onFailed(message, refusal);
     else message.reach('accepted');
@@ -111,7 +112,18 @@ export class Outbox {
   async flush(timeoutMs: number, isBusy: () => boolean): Promise<void> {
     const deadlineMs = performance.now() + timeoutMs;
     const isPending = (): boolean => this.#queued.size + this.#unqueued.size > 0 || isBusy();
+    // Android stops all timers in the background, so the timer alone would miss the last acceptance.
     while (isPending() && !this.#host.lifetime.isOver && performance.now() < deadlineMs)
-      await new Promise((resolve) => setTimeout(resolve, flushPollMs));
+      await new Promise<void>((resolve) => {
+        const timer = setTimeout(() => this.#wake(), flushPollMs);
+        this.#wakers.push(() => resolve(clearTimeout(timer)));
+      });
+  }
+  #onChanged(): void {
+    this.#observer.onChanged();
+    this.#wake();
+  }
+  #wake(): void {
+    for (const wake of this.#wakers.splice(0)) wake();
   }
 }

@@ -811,8 +811,7 @@ export class Device implements Operations, Holder {
     if (this.#ended || !this.#mayConnect) return;
     if (!isSuspended) return this.#transport.start();
     this.#transport.suspend();
-    await this.#incoming.settled();
-    await this.#transport.persisted();
+    await Promise.all([this.#store.archive?.settled(), this.#transport.persisted()]);
   }
   checkConnection(): Promise<void> {
     this.#transport.tell({ case: 'checkConnection', value: {} });

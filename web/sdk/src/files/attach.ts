@@ -61,7 +61,7 @@ export function attach(given: FileToSend): Attached {
   }
   const own =
     typeof data === 'string'
-      ? data.replace(/^.*[\\/]/, '')
+      ? (platform.files?.nameOf(data) ?? data.replace(/^.*[\\/]/, ''))
       : typeof File !== 'undefined' && data instanceof File
         ? data.name
         : '';

@@ -3,6 +3,15 @@ import { asError, ChasquiError } from '../base/error.js';
 import { fromHost } from './host.js';
 import { blobOfParts, lazyBlob } from './parts_blob.js';
 
+export function fileNameOf(uri: string): string {
+  const last = uri.slice(uri.lastIndexOf('/') + 1);
+  try {
+    return uri.includes('://') ? decodeURIComponent(last).replace(/^.*\//, '') : last;
+  } catch {
+    return last; // It has a percent sign of its own.
+  }
+}
+
 export async function readHostFile(uri: string): Promise<Blob> {
   const files = fromHost('files');
   const attempt = async <Value>(call: () => Promise<Value>): Promise<Value> => {
@@ -13,7 +22,9 @@ export async function readHostFile(uri: string): Promise<Blob> {
     }
   };
   const size = await attempt(() => files.size(uri));
-  if (!Number.isSafeInteger(size) || size < 0)
+  if (!Number.isSafeInteger(size) || size <= 0)
+    // Expo reports a missing file as empty.
+
     throw new ChasquiError('NOT_FOUND', `cannot read ${uri} (its size is ${String(size)}): attach it again`);
   return lazyBlob({ size, read: (from, to) => attempt(() => files.read(uri, from, to - from)) });
 }

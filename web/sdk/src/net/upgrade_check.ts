@@ -17,7 +17,7 @@ export class UpgradeCheck {
     if (this.#blockedServer === undefined) return '';
     return (
       `${this.#blockedServer} responds to HTTP, but the WebSocket upgrade fails: ` +
-      'a proxy must pass the Upgrade and Connection headers'
+      'a proxy must pass the Upgrade and Connection headers, and http.public must list this URL'
     );
   }
 

@@ -1,5 +1,6 @@
 // Registers a phone's APNs or FCM token (docs/operating/phone_apps.md).
 import { boolean, object, rule, string } from '../base/checks.js';
+import { ChasquiError } from '../base/error.js';
 import type { HttpApi } from '../net/http_api.js';
 import { Backoff, isTransientOrRateLimited } from '../net/retry.js';
 
@@ -41,12 +42,14 @@ function inTurn(account: Subscriber, method: 'PUT' | 'DELETE', body?: object): P
 
 /**
  * Has the server wake this device through APNs or FCM. Call it at each start, and whenever the token changes. It waits
- * for a connection, and resolves once the server has stored the token. Logging out ends the pushes.
+ * for a connection, and so for `resume()`, and resolves once the server has stored the token.
  */
 export async function registerPush(account: Subscriber, registration: PushRegistration): Promise<void> {
   const optionals = { keys: object({ p256dh: string, auth: string }), previews: boolean, genericText: string };
   object({ app: string, token: string }, optionals, { isExact: true })(registration, 'registerPush(): registration');
   const { app, token, keys: { p256dh = '', auth = '' } = {}, previews, genericText } = registration;
+  if (/^\s*Expo(nent)?PushToken\[/.test(token))
+    throw new ChasquiError('INVALID_ARGUMENT', "this is a token of Expo's service: call getDevicePushTokenAsync()");
   const endpoint = `app://${app.trim()}/${token.trim()}`;
   await inTurn(account, 'PUT', { endpoint, keys: { p256dh, auth }, previews, generic_text: genericText });
 }

@@ -114,16 +114,13 @@ export class RowArchive implements Archive {
   // An event that is restored from the journal may replace a row that still has its content. A backfill brings a
   // deletion before its message, and only the deletion says that an administrator has made it.
   async #putErased(rows: RowWriter, row: Row, event: Event): Promise<void> {
-    const span: Span = [row.conversation, row.seq, row.seq];
+    const { conversation, seq } = row;
+    const span: Span = [conversation, seq, seq];
     const [[stored], remarks] = await Promise.all([rows.firstMessages(span, 1), rows.remarks(span)]);
-    const isModerated = eventsOf(remarks).some(({ seq, byModerator }) => seq === event.erasedBy && byModerator);
+    const isModerated = eventsOf(remarks).some((remark) => remark.seq === event.erasedBy && remark.byModerator);
     if (stored) this.#eraseRow(rows, stored, { expired: event.expired, erasedBy: event.erasedBy });
-    else
-      rows.put(
-        isModerated
-          ? { conversation: row.conversation, seq: row.seq, event: without(event, { byModerator: true }) }
-          : row,
-      );
+    else if (isModerated) rows.put({ conversation, seq, event: without(event, { byModerator: true }) });
+    else rows.put(row);
     rows.deleteRemarks(span);
   }
 
@@ -248,14 +245,21 @@ export class RowArchive implements Archive {
         this.keep(conversation, { last: [without(newest, { expired: true })], lastExpires: Infinity });
       if (erasedUpTo < lastSeq) due.push(conversation);
     }
-    if (due.length > 0) this.#eraseOldest(due, cutoffMs, 1);
+    if (due.length > 0) this.#eraseOldestSoon(due, cutoffMs);
   }
-  // Most conversations have nothing to erase, so the first transaction reads only one row of each.
-  #eraseOldest(conversations: string[], cutoffMs: number, limit: number): void {
-    const erase = async (rows: RowWriter, conversation: string): Promise<boolean> => {
-      const start = this.conversation(conversation)?.erasedUpTo ?? 0;
-      let [erasedUpTo, count] = [start, 0];
-      for (const row of await rows.firstMessages([conversation, start + 1, Infinity], limit)) {
+  #eraseOldestSoon(conversations: string[], cutoffMs: number): void {
+    this.#soon(async (rows) => {
+      const hasMore = await Promise.all(conversations.map((id) => this.#eraseOldest(rows, id, cutoffMs)));
+      const rest = conversations.filter((_, i) => hasMore[i]);
+      if (rest.length > 0) this.#eraseOldestSoon(rest, cutoffMs);
+    });
+  }
+  // Returns whether more may be due. Most conversations have nothing to erase, so it reads one row first.
+  async #eraseOldest(rows: RowWriter, conversation: string, cutoffMs: number): Promise<boolean> {
+    let erasedUpTo = this.conversation(conversation)?.erasedUpTo ?? 0;
+    for (const limit of [1, retentionRows]) {
+      let count = 0;
+      for (const row of await rows.firstMessages([conversation, erasedUpTo + 1, Infinity], limit)) {
         const { timeMs, body, expired } = fromBinary(EventSchema, row.event);
         if (timeMs >= cutoffMs) break;
         [erasedUpTo, count] = [row.seq, count + 1];
@@ -263,13 +267,9 @@ export class RowArchive implements Archive {
       }
       const { lastSeq = 0 } = this.conversation(conversation) ?? {}; // A restore may have lowered it meanwhile.
       if (count > 0) this.keep(conversation, { erasedUpTo: Math.min(erasedUpTo, lastSeq) });
-      return count === limit;
-    };
-    this.#soon(async (rows) => {
-      const hasMore = await Promise.all(conversations.map((conversation) => erase(rows, conversation)));
-      const rest = conversations.filter((_, i) => hasMore[i]);
-      if (rest.length > 0) this.#eraseOldest(rest, cutoffMs, retentionRows);
-    });
+      if (count < limit) return false;
+    }
+    return true;
   }
 
   // ---------------------------------------------------------------------------------------------------------- writing

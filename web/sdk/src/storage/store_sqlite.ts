@@ -48,7 +48,10 @@ export function sqliteStorage(open: (store: string) => Promise<SqliteDatabase>):
 }
 
 function displacedError(): ChasquiError {
-  return new ChasquiError('ABORTED', 'another process has opened this store: use it in one process at a time');
+  return new ChasquiError(
+    'ABORTED',
+    'this SQLite file was opened again: use it for one store, in one process at a time',
+  );
 }
 
 async function epochOf(transaction: Transaction): Promise<number | undefined> {
@@ -57,11 +60,15 @@ async function epochOf(transaction: Transaction): Promise<number | undefined> {
 
 // Creates the tables if the database is new. Returns the new epoch.
 async function claim(transaction: Transaction): Promise<number> {
-  const [header] = await transaction.query<{ id: number; version: number; objects: number }>(
+  const rows = await transaction.query<{ id: number; version: number; objects: number }>(
     `SELECT application_id AS id, user_version AS version, (SELECT count(*) FROM sqlite_master) AS objects
      FROM pragma_application_id, pragma_user_version`,
   );
-  if (!header) throw new ChasquiError('INVALID_ARGUMENT', 'sqliteStorage(): query() must return the rows of a SELECT');
+  const header = Array.isArray(rows) ? rows[0] : undefined;
+  if (typeof header?.objects !== 'number') {
+    const message = 'sqliteStorage(): query() must return an array of rows, each an object with numbers for integers';
+    throw new ChasquiError('INVALID_ARGUMENT', message);
+  }
   if (header.objects === 0) {
     for (const [name, columns] of Object.entries(tables)) transaction.run(`CREATE TABLE ${name} (${columns})`);
     transaction.run(archiveIndex);
