@@ -9,6 +9,7 @@ database = sqlite3.connect(sys.argv[1], isolation_level=None)
 database.row_factory = sqlite3.Row
 for line in sys.stdin:
     sql, parameters = json.loads(line, object_hook=lambda blob: base64.b64decode(blob["base64"]))
+    response: dict[str, object]
     try:
         response = {"rows": [dict(row) for row in database.execute(sql, parameters)]}
     except sqlite3.Error as error:

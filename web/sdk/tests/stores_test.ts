@@ -90,3 +90,41 @@ test('a_database_that_is_not_a_current_store_is_refused_and_not_changed', async 
   writeFileSync(pathOf('damaged'), 'not a database '.repeat(100));
   await assert.rejects(sqlite.open('damaged'), { code: 'DATA_LOSS' });
 });
+
+// Never edit these statements: every later version must open such a file.
+const format1 = `
+  PRAGMA application_id = 1128812873; PRAGMA user_version = 1;
+  CREATE TABLE holder AS SELECT 3 AS epoch;
+  CREATE TABLE journal (position INTEGER PRIMARY KEY, record BLOB);
+  CREATE TABLE notes (name TEXT PRIMARY KEY, text TEXT);
+  CREATE TABLE files (reference TEXT PRIMARY KEY, size INTEGER);
+  CREATE TABLE chunks (reference TEXT, start INTEGER, bytes BLOB, PRIMARY KEY (reference, start));
+  CREATE TABLE messages (conversation TEXT, seq INTEGER, event BLOB, expires INTEGER, PRIMARY KEY (conversation, seq));
+  CREATE TABLE remarks (conversation TEXT, about INTEGER, seq INTEGER, event BLOB,
+    PRIMARY KEY (conversation, about, seq));
+  CREATE TABLE conversations (conversation TEXT PRIMARY KEY, json TEXT);
+  CREATE TABLE erasures (conversation TEXT, seq INTEGER, json TEXT, PRIMARY KEY (conversation, seq));
+  CREATE INDEX expiring ON messages (expires) WHERE expires IS NOT NULL;
+  INSERT INTO journal VALUES (1, x'0102');
+  INSERT INTO notes VALUES ('login', '{"handle":"ana"}');
+  INSERT INTO files VALUES ('f', 262145);
+  INSERT INTO chunks VALUES ('f', 0, zeroblob(262144)), ('f', 262144, x'07');
+  INSERT INTO messages VALUES ('a', 1, x'', NULL);
+  INSERT INTO remarks VALUES ('a', 1, 2, x'');
+  INSERT INTO conversations VALUES ('a',
+    '{"conversation":"a","last":[{"$bytes":"AP8="}],
+      "lastExpires":{"$infinity":true},"marks":[{"user":{"$bigint":"5"}}]}')`;
+
+test('a_database_of_format_1_opens_whole', async () => {
+  const database = new SqliteProcess(pathOf('format_1'));
+  for (const statement of format1.split(';')) await database.query(statement);
+  await database.close();
+  const store = await sqlite.open('format_1');
+  assert.deepEqual([store.records, await store.login()], [[Uint8Array.of(1, 2)], { handle: 'ana' }]);
+  assert.deepEqual(await (await store.openFile('f')).read(262_143, 262_145), Uint8Array.of(0, 7));
+  const kept = { conversation: 'a', last: [Uint8Array.of(0, 255)], lastExpires: Infinity, marks: [{ user: 5n }] };
+  assert.deepEqual(store.archive?.conversations(), [kept]);
+  const page = await store.archive.page({ conversation: 'a', before: undefined, after: undefined, limit: 9 });
+  assert.deepEqual([page.messages.length, page.remarks.length], [1, 1]);
+  await store.close();
+});
