@@ -44,8 +44,9 @@ Time Settling::backlog() const {
   }
   const Limits& limits = plan_.limits;
   const std::uint64_t pages = (unsent + course_.judge().most_missing()) / limits.page_events_max + 1;
-  const std::uint64_t ms =
-      unsent * limits.send_device_refill_ms + pages * (limits.page_device_refill_ms + page_round_ms);
+  // A backfill rests for as long as its last page took.
+  const std::uint64_t round_ms = (plan_.knobs.recent_events == 0 ? 1 : 2) * page_round_ms;
+  const std::uint64_t ms = unsent * limits.send_device_refill_ms + pages * (limits.page_device_refill_ms + round_ms);
   // Hostile people take turns at a busy node, too, and others wait behind them although they have left.
   const Time turn = plan_.knobs.hostile == 0 ? 0 : std::clamp<Time>(course_.last_turn() - now(), 0, Turns::longest.ns);
   return 2 * static_cast<Time>(ms) * millisecond + turn + lockout;
