@@ -61,7 +61,7 @@ void http::sign_up(Step& step, const api::RegisterRequest& request, api::Login& 
   step.stop_if(state.policy.registration == Invite && request.invitation().empty(), client::PERMISSION_DENIED,
                Reason::INVITATION_REQUIRED);
   check_new_device(step, request.device_name(), request.secret_hash());
-  (void)step.handle(request.handle());
+  step.refuse_if(step.handle(request.handle()).starts_with("guest__"), client::INVALID_ARGUMENT);
   const auto invitation = std::ranges::find_if(state.invitations, [&](const Invitation& one) {
     return is_token(request.invitation(), one.token) && one.is_open(state.now_ms) && !has_ended(state, one.issuer) &&
            (state.policy.registration == Invite || !one.shown.groups().empty());
