@@ -34,8 +34,9 @@ void RaftGroup::for_each_need(Visit visit) const {
     if (peer == settings_.self) continue;
     const RaftIndex match = match_of(peer);
     // A follower that responds is not absent. Otherwise, a compaction could make it copy the shard for a few entries.
-    visit({match ? match : inherited_floor_,
-           match && lease_.has_echoed_since(peer, MonoTime{now_.mono.ns - responsive_within.ns})});
+    const MonoTime recently{now_.mono.ns - responsive_within.ns};
+    const bool responds = match && !links_down_.contains(peer) && lease_.has_echoed_since(peer, recently);
+    visit({match ? match : inherited_floor_, responds});
     const auto lagging = lagging_.all().find(peer);
     if (lagging != lagging_.all().end())
       visit({lagging->second.position, now_.mono < lagging->second.heard_at + catching_up_silence_max});
