@@ -146,9 +146,10 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         searchPage: ['x', { conversation: group, limit: 1, cursor: 'x' }],
         starredMessages: [{ conversation: group }],
         previewLink: [server.url],
+        suspend: [{ timeoutMs: 1 }],
         close: [{ timeoutMs: 1 }],
       },
-      others: `${emitter} untilSynced devices logOut endDoNotDisturb
+      others: `${emitter} untilSynced devices logOut endDoNotDisturb resume
         onListenerAdded ask random person learn user users write report ticked refresh startCall`,
     },
     {
