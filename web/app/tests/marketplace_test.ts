@@ -180,7 +180,7 @@ test('an_expired_token_is_renewed_once_for_all_tabs', async () => {
   await tab.getByRole('textbox').fill('a draft');
   await until(() => logins >= 4);
   isDown = true;
-  await sleep(6_000); // A renewal that is under way also shows a short disconnection.
+  await sleep(6_000); // A renewal that is in flight also shows a short disconnection.
   await buyer.reads('No connection');
   await write(buyer.page, 'written without a login');
   await buyer.seesTick('without a login', 'sending');
