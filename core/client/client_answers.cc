@@ -432,9 +432,9 @@ bool ClientImpl::on_error(MonoTime now, const Request& request, const Error& err
       if (error.code() == UNAUTHENTICATED && error.device() == 0 &&
           error.details().reason() == ErrorDetails::UNSPECIFIED && !CHASQUI_CANARY("first_refusal_believed")) {
         if (const LoginRefusals::Verdict verdict = refusals_.add(now); verdict != LoginRefusals::Verdict::Believe) {
-          if (verdict == LoginRefusals::Verdict::AskAtOnce) link_.on_refused();
+          if (verdict == LoginRefusals::Verdict::AskSoon) link_.on_refused();
           lose(now, advised, false, true, out);
-          if (verdict == LoginRefusals::Verdict::AskAtOnce) link_.hurry(now);
+          if (verdict == LoginRefusals::Verdict::AskSoon) link_.hurry(now + LoginRefusals::pause);
           return true;
         }
       }

@@ -23,8 +23,10 @@ class LoginRefusals {
   static constexpr std::uint32_t refusals_min = 3;
   // How long a minority's refusals are doubted. The other servers may be gone permanently.
   static constexpr Duration doubt_max = seconds(300);
+  // The delay for Verdict::AskSoon. A client that guesses its device ID asks every server about every guess.
+  static constexpr Duration pause = milliseconds(150);
 
-  enum class Verdict : std::uint8_t { AskAtOnce, AskLater, Believe };
+  enum class Verdict : std::uint8_t { AskSoon, AskLater, Believe };
 
   void set_server(ListedServer server) {
     if (server.count != server_.count) clear();
@@ -36,7 +38,7 @@ class LoginRefusals {
     if (refusals_++ == 0) first_at_ = now;
     const bool has_asked_all = !refusers_.insert(server_.index).second || refusers_.size() == server_.count;
     if (server_.count > 0) {
-      if (!has_asked_all || refusals_ < refusals_min) return Verdict::AskAtOnce;
+      if (!has_asked_all || refusals_ < refusals_min) return Verdict::AskSoon;
       if (2 * refusers_.size() <= server_.count && now - first_at_ < doubt_max) return Verdict::AskLater;
     }
     clear();
