@@ -22,6 +22,11 @@ Available::Available(const ClusterShape& shape, const Model* model)
       shards_(shape.replicas.size()),
       told_(model, static_cast<std::uint32_t>(shape.replicas.size())) {}
 
+void Available::Period::add(Time at, Time length) {
+  if (end <= at) begin = at;
+  end = std::max(end, at + length);
+}
+
 void Available::see(Time at, const Fact& fact) {
   if (!shape_.is_cluster()) return;
   if (at >= next_look_) {
@@ -51,14 +56,10 @@ void Available::see(Time at, const Fact& fact) {
     if (pause_at_ == at) node.paused_until = std::max(node.paused_until, at + hindered->length);
   } else if (const auto* filled = fact.get_if<DiskFilled>()) {
     look(at);
-    Node& node = nodes_[filled->node];
-    if (node.full_until <= at) node.full_since = at;
-    node.full_until = std::max(node.full_until, at + filled->length);
+    nodes_[filled->node].disk_full.add(at, filled->length);
   } else if (const auto* stalled = fact.get_if<StoreStalled>()) {
     look(at);
-    Node& node = nodes_[stalled->node];
-    if (node.stalled_until <= at) node.stalled_since = at;
-    node.stalled_until = std::max(node.stalled_until, at + stalled->length);
+    nodes_[stalled->node].store_stalled.add(at, stalled->length);
   } else if (const auto* step = fact.get_if<OperatorStep>()) {
     if (step->step == "pause") pause_at_ = at;
     if (step->step == "stop") nodes_[step->node].is_stopping = true;
@@ -80,8 +81,7 @@ void Available::see(Time at, const Fact& fact) {
     look(at);
     for (Node& node : nodes_) {
       node.paused_until = std::min(node.paused_until, at);
-      node.full_until = std::min(node.full_until, at);
-      node.stalled_until = std::min(node.stalled_until, at);
+      for (Period* period : {&node.disk_full, &node.store_stalled}) period->end = std::min(period->end, at);
     }
   } else if (const auto* lead = fact.get_if<LeadChanged>()) {
     look(lead->shard, at);
@@ -151,12 +151,12 @@ Time Available::together_since(std::uint32_t a, std::uint32_t b, Time at) const 
   const Time since = std::max({well_since(a, at), well_since(b, at), open_since(a, b, at), open_since(b, a, at)});
   // A replica fetches no backlog while its disk is full or its store is stalled. If that began before it had caught up,
   // it cannot join a majority until the end.
-  const auto outside = [&](Time begin, Time end) {
-    if (since <= begin - settled) return since;
-    return end > at ? never : std::max(since, end);
+  const auto outside = [&](const Period& period) {
+    if (since <= period.begin - settled) return since;
+    return period.end > at ? never : std::max(since, period.end);
   };
   const auto with_room = [&](const Node& node) {
-    return std::max(outside(node.full_since, node.full_until), outside(node.stalled_since, node.stalled_until));
+    return std::max(outside(node.disk_full), outside(node.store_stalled));
   };
   return std::max(with_room(nodes_[a]), with_room(nodes_[b]));
 }
@@ -302,7 +302,8 @@ void Available::look_at_heirs(std::uint32_t node, Time at) {
     if (majority == never || at - majority < settled) continue;
     for (const std::uint32_t heir : replicas_of(number)) {
       const bool is_away = shape_.process_of[heir] == shape_.process_of[node] || nodes_[heir].is_stopping ||
-                           nodes_[heir].is_damaged || nodes_[heir].full_until > at || shard.installing.contains(heir);
+                           nodes_[heir].is_damaged || nodes_[heir].disk_full.end > at ||
+                           shard.installing.contains(heir);
       const Time since = is_away ? never : together_since(node, heir, at);
       check(since == never || at - since < settled, at, [&] {
         return absl::StrCat("node ", node, " was to stop and kept shard ", number, ", which node ", heir,

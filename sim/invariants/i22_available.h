@@ -35,15 +35,19 @@ class Available : public Invariant {
   void finish(Time at) override { look(at); }
 
  private:
+  // The latest period of one kind of fault. Overlapping faults form one period.
+  struct Period {
+    Time begin = 0;
+    Time end = 0;
+    void add(Time at, Time length);
+  };
   struct Node {
     bool up = false;
     Time since = 0;  // up, or no longer hindered
     Time hindered_until = 0;
     Time paused_until = 0;
-    Time full_since = 0;  // its disk; until full_until
-    Time full_until = 0;
-    Time stalled_since = 0;  // its store
-    Time stalled_until = 0;
+    Period disk_full;
+    Period store_stalled;
     bool clock_right = true;
     bool is_stopping = false;
     bool is_damaged = false;  // it knows so, and accepts no leadership
