@@ -14,11 +14,19 @@ namespace {
 
 // The app's name is left out, because an operator can give one app several names.
 std::string token_owner_key(const Call& call, const std::string& endpoint) {
-  const Digest hash = blake2b_256(endpoint.substr(endpoint.find('/', std::size("app://") - 1) + 1));
+  const Digest hash = blake2b_256(parse_app_endpoint(endpoint).token);
   return shard::hashed_record_key(call.shards(), Table::PushTokens, view(hash));
 }
 
 }  // namespace
+
+AppEndpoint parse_app_endpoint(std::string_view endpoint) {
+  if (!is_app_endpoint(endpoint)) return {};
+  endpoint.remove_prefix(app_endpoint_prefix.size());
+  const std::size_t slash = endpoint.find('/');
+  if (slash == std::string_view::npos) return {};
+  return {endpoint.substr(0, slash), endpoint.substr(slash + 1)};
+}
 
 Task<bool> is_token_taken(Call& call, DeviceId device, std::string endpoint) {
   if (!is_app_endpoint(endpoint)) co_return false;

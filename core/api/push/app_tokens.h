@@ -11,10 +11,18 @@
 
 namespace chasqui::api {
 
+inline constexpr std::string_view app_endpoint_prefix = "app://";
+
 // Such an endpoint has the form "app://NAME/TOKEN".
 [[nodiscard]] inline bool is_app_endpoint(std::string_view endpoint) {
-  return endpoint.starts_with("app://");
+  return endpoint.starts_with(app_endpoint_prefix);
 }
+
+struct AppEndpoint {
+  std::string_view app;
+  std::string_view token;  // empty if the endpoint is malformed
+};
+[[nodiscard]] AppEndpoint parse_app_endpoint(std::string_view endpoint);
 
 // Whether another login than `device` of `call.caller` owns the endpoint. It is false for Web Push.
 Task<bool> is_token_taken(Call& call, DeviceId device, std::string endpoint);

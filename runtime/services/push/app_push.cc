@@ -4,7 +4,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
+#include "core/api/push/app_tokens.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/formats/encoding.h"
 #include "runtime/services/push/push_encryption.h"
@@ -33,17 +33,16 @@ void add_plain_preview(const std::string& payload, const api::PushMessage& messa
 }  // namespace
 
 absl::StatusOr<AppTarget> find_app_target(const std::vector<PushApp>& apps, const api::SetPushRequest& subscription) {
-  const std::vector<std::string> parts = absl::StrSplit(subscription.endpoint(), absl::MaxSplits('/', 3));
-  if (parts.size() != 4)
-    return absl::InvalidArgumentError("the endpoint of an app must have the form app://NAME/TOKEN");
-  const auto app = std::ranges::find(apps, parts[2], [](const PushApp& one) { return one.config.name; });
+  const auto [name, token] = api::parse_app_endpoint(subscription.endpoint());
+  if (token.empty()) return absl::InvalidArgumentError("the endpoint of an app must have the form app://NAME/TOKEN");
+  const auto app = std::ranges::find(apps, name, [](const PushApp& one) { return one.config.name; });
   if (app == apps.end())
-    return absl::InvalidArgumentError(absl::StrCat("this server knows no app ", outbound::quote_value(parts[2], 32),
+    return absl::InvalidArgumentError(absl::StrCat("this server knows no app ", outbound::quote_value(name, 32),
                                                    ": add it to push.apps on every node"));
-  CHASQUI_TRY(app->service->check_token(parts[3]));
+  CHASQUI_TRY(app->service->check_token(token));
   if (!app->config.has_plain_previews || has_push_keys(subscription))
     CHASQUI_TRY(outbound::parse_subscription_keys(subscription.keys().p256dh(), subscription.keys().auth()).status());
-  return AppTarget{&*app, parts[3]};
+  return AppTarget{&*app, std::string(token)};
 }
 
 absl::StatusOr<AppPush> compose_app_push(const AppTarget& target, const api::ExternalRequest::Push& push,
