@@ -205,6 +205,20 @@ export const archiveCases: Cases = {
     expect((await subject.page()).filter((one) => one.endsWith('expired')).length, 1_198);
     expect([subject.archive.conversation('a')?.erasedUpTo, await subject.page({}, 'b')], [1_198, ['2000 text']]);
   },
+  async retention_erases_an_old_message_that_arrives_later(subject) {
+    subject.add(text(10));
+    subject.archive.eraseBefore(8);
+    subject.add(text(5));
+    subject.archive.eraseBefore(8);
+    await subject.archive.settled();
+    subject.add(text(7));
+    subject.archive.eraseBefore(8);
+    await subject.archive.settled();
+    expect(await subject.page(), ['5 expired', '7 expired', '10 text']);
+    subject.archive.eraseBefore(11);
+    await subject.archive.settled();
+    expect(await subject.page(), ['5 expired', '7 expired', '10 expired']);
+  },
   async a_rewind_frees_its_numbers_for_new_events(subject) {
     subject.add(text(1), remark(2, 1, About_Kind.REACTION), text(3, 'lost'), remark(4, 1, About_Kind.EDIT));
     subject.add(remark(5, 3, About_Kind.DELETION));

@@ -8,6 +8,9 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../../tests/harness/node/processes.mjs';
 import { About_Kind } from '../src/gen/proto/client_pb.js';
 import { setHost } from '../src/native/host.js';
+import type { Store } from '../src/platform.js';
+import { openSqliteArchive } from '../src/storage/sqlite_archive.js';
+import { SqliteConnection } from '../src/storage/sqlite_connection.js';
 import { StoreFolder } from '../src/storage/store_folder.js';
 import { memoryStorage } from '../src/storage/store_memory.js';
 import { sqliteStorage } from '../src/storage/store_sqlite.js';
@@ -28,6 +31,43 @@ for (const [kind, stores] of Object.entries({ folder: folders, memory: memorySto
   for (const [name, play] of Object.entries({ ...storeCases, ...(stores === sqlite && archiveCases) }))
     test(`${kind}: ${name}`, () => runCase(stores, name, play));
 }
+
+// IndexedDB repeats a transaction that has failed. This archive rolls each one back, and then runs it again.
+async function withRepeatedWrites(name: string, store: Store): Promise<Store> {
+  const connection = await SqliteConnection.open(() => Promise.resolve(new SqliteProcess(pathOf(name))));
+  const archive = await openSqliteArchive(
+    (body) => connection.transact('read', body),
+    async (body) => {
+      const failing = connection.transact('write', (rows) => body(rows).then(() => Promise.reject(new Error('abort'))));
+      await assert.rejects(failing, /abort/);
+      return connection.transact('write', body);
+    },
+  );
+  const [close, reopen] = [store.close.bind(store), store.reopen.bind(store)];
+  return Object.assign(store, {
+    archive,
+    close: () => connection.close().then(close),
+    reopen: async () => withRepeatedWrites(name, await reopen()),
+  });
+}
+const repeating: Stores = { ...sqlite, open: async (name) => withRepeatedWrites(name, await sqlite.open(name)) };
+for (const [name, play] of Object.entries(archiveCases))
+  test(`repeated writes: ${name}`, () => runCase(repeating, `repeated_${name}`, play));
+
+test('retention_reads_only_the_conversations_that_have_something_to_erase', async (context) => {
+  const store = await sqlite.open('retention');
+  const { archive } = store;
+  assert(archive);
+  for (let i = 0; i < 200; i++) archive.add(`chat ${String(i)}`, text(100 + i));
+  archive.eraseBefore(50);
+  await archive.settled();
+  const query = context.mock.method(latest, 'query');
+  archive.eraseBefore(101);
+  await archive.settled();
+  assert(query.mock.callCount() < 20, `${String(query.mock.callCount())} statements`);
+  assert.equal(archive.conversation('chat 0')?.erasedUpTo, 100);
+  await store.close();
+});
 
 function isOnDisk(name: string, content: string): boolean {
   const files = readdirSync(folder).filter((file) => file.startsWith(`${name}.db`));

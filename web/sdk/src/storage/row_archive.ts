@@ -44,6 +44,7 @@ export class RowArchive implements Archive {
   readonly #tables: RowTables;
   readonly #conversations: Map<string, KeptConversation>;
   readonly #changed = new Set<string>();
+  readonly #oldestMs = new Map<string, number>(); // The first row above `erasedUpTo` is not older than this.
   #acts: Act[] = [];
   #expiry: { timeMs: number; timer: ReturnType<typeof setTimeout> } | undefined;
   #writing: Promise<void> | undefined;
@@ -78,6 +79,7 @@ export class RowArchive implements Archive {
     // After a crash, the journal can bring back what the retention period has already erased here.
     const message = isRemark(event) ? about : seq;
     if (message <= erasedUpTo) this.keep(conversation, { erasedUpTo: message - 1 });
+    if (message <= lastSeq) this.#soon(() => void this.#oldestMs.delete(conversation));
     const isHidden = event.body.case === 'payload' && hiddenFrom(hidden, message) !== undefined;
     const bytes = isHidden ? without(event, {}) : toBinary(EventSchema, event);
     if (!isRemark(event)) {
@@ -155,6 +157,7 @@ export class RowArchive implements Archive {
       })),
     });
     this.#soon((rows) => {
+      this.#oldestMs.delete(conversation);
       rows.deleteMessages([conversation, last + 1, Infinity]);
       rows.onTextChanged?.(conversation); // A lost edit can belong to any message.
       return rows.deleteRemarksAbove(conversation, last);
@@ -248,19 +251,24 @@ export class RowArchive implements Archive {
     if (due.length > 0) this.#eraseOldestSoon(due, cutoffMs);
   }
   #eraseOldestSoon(conversations: string[], cutoffMs: number): void {
+    let starts: Span[] | undefined; // A repeated transaction must start where the first attempt did.
     this.#soon(async (rows) => {
-      const hasMore = await Promise.all(conversations.map((id) => this.#eraseOldest(rows, id, cutoffMs)));
-      const rest = conversations.filter((_, i) => hasMore[i]);
+      starts ??= conversations
+        .filter((id) => (this.#oldestMs.get(id) ?? 0) < cutoffMs)
+        .map((id) => [id, (this.conversation(id)?.erasedUpTo ?? 0) + 1, Infinity]);
+      const hasMore = await Promise.all(starts.map((span) => this.#eraseOldest(rows, span, cutoffMs)));
+      const rest = starts.filter((_, i) => hasMore[i]).map(([id]) => id);
       if (rest.length > 0) this.#eraseOldestSoon(rest, cutoffMs);
     });
   }
   // Returns whether more may be due. Most conversations have nothing to erase, so it reads one row first.
-  async #eraseOldest(rows: RowWriter, conversation: string, cutoffMs: number): Promise<boolean> {
-    let erasedUpTo = this.conversation(conversation)?.erasedUpTo ?? 0;
+  async #eraseOldest(rows: RowWriter, [conversation, first]: Span, cutoffMs: number): Promise<boolean> {
+    let erasedUpTo = first - 1;
     for (const limit of [1, retentionRows]) {
       let count = 0;
       for (const row of await rows.firstMessages([conversation, erasedUpTo + 1, Infinity], limit)) {
         const { timeMs, body, expired } = fromBinary(EventSchema, row.event);
+        this.#oldestMs.set(conversation, Number(timeMs));
         if (timeMs >= cutoffMs) break;
         [erasedUpTo, count] = [row.seq, count + 1];
         if (body.case === 'payload' || expired) this.#expireRow(rows, row);
