@@ -52,6 +52,10 @@ export function sourceOf(file: Blob): FileSource {
   };
 }
 
+export function totalBytes(records: Uint8Array[]): number {
+  return records.reduce((sum, { length }) => sum + length, 0);
+}
+
 // A device's own place: its login, its journal, and files that are still to be brought. Held by one at a time.
 export interface Store {
   readonly records: Uint8Array[]; // of the journal, as of opening
@@ -99,6 +103,15 @@ export interface Holder {
   ask(name: string, args: unknown): Promise<unknown>;
   listen(hear: (news: unknown) => void): void;
   close(): Promise<void>;
+}
+
+export async function holdOrClose(store: Store, hold: (store: Store) => Promise<Holder>): Promise<Holder> {
+  try {
+    return await hold(store);
+  } catch (error) {
+    await store.close();
+    throw error;
+  }
 }
 
 // Resolves to true if it has deleted something.

@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 
 import { readBlob, writeNewFile } from './files/files_node.js';
-import type { Platform, Socket, SocketListener } from './platform.js';
+import { holdOrClose, type Platform, type Socket, type SocketListener } from './platform.js';
 import { StoreFolder } from './storage/store_folder.js';
 import { openWebSocket } from './net/websocket.js';
 import { compileCore, compileMetadata } from './wasm_modules.js';
@@ -86,13 +86,7 @@ export const platform: Platform = {
   metadataModule: compileMetadata,
   join: async ({ store: name }, hold) => {
     await loaded;
-    const store = await StoreFolder.open(name);
-    try {
-      return await hold(store);
-    } catch (error) {
-      await store.close();
-      throw error;
-    }
+    return holdOrClose(await StoreFolder.open(name), hold);
   },
   readFile: readBlob,
   writeFile: writeNewFile,

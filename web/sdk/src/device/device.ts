@@ -824,7 +824,7 @@ export class Device implements Operations, Holder {
       return logOutGuest(this.#login).finally(() => this.endWith(error, 'revoked'));
     }
     if (!this.#ended) {
-      this.#transport.start(); // It may be suspended.
+      this.#transport.start(); // Only the server can revoke the login, so this ends a suspension.
       this.#transport.call({ case: 'logOut', value: {} });
       await new Promise<void>((resolve) => this.#logouts.push(resolve));
     }

@@ -11,3 +11,8 @@ export function blobOf(parts: (Blob | Uint8Array)[], type = ''): Blob {
 export function fileHash(core: Core): Hash | undefined {
   return platform.files ? platform.files.hash() : core.hash();
 }
+
+// A direct upload is a single request with the whole file, which React Native would have to hold in memory.
+export function canUploadDirectly(): boolean {
+  return !platform.files;
+}

@@ -10,7 +10,7 @@ import type { Core } from '../device/core.js';
 import { msForBytes, putDirectly, type Target } from './direct_upload.js';
 import { ChasquiError, PendingError, problemOf } from '../base/error.js';
 import type { FileSource, Login, Store } from '../platform.js';
-import { fileHash } from './platform_files.js';
+import { canUploadDirectly, fileHash } from './platform_files.js';
 import { Backoff, delayMs, transferRetryMs } from '../net/retry.js';
 import { jsonOf, UnreachableError } from '../net/ask.js';
 import { authorization } from '../net/authorization.js';
@@ -73,7 +73,7 @@ async function targetWithMd5({ source, signal, request }: Attempt, path: string)
 
 // The server copies and reads the whole file, and a repeated request joins that work. The larger the file, the longer a
 // failure is retried before all of it is sent again through a node.
-function finishDirectly({ source, hash = '', signal, request }: Attempt, path: string): Promise<Response> {
+function finishDirectly({ source, signal, request }: Attempt, path: string, hash: string): Promise<Response> {
   const init = { method: 'POST', headers: { 'Upload-Metadata': `hash ${base64(hash)},${poll}` } };
   const silentMs = source.sizeBytes / verifiedBytesPerMsMin;
   return new Backoff(Math.min(1_000 + msForBytes(source.sizeBytes), transferRetryMs), signal).run(async () => {
@@ -155,7 +155,7 @@ export class Uploads {
 
   async #start(attempt: Attempt): Promise<Response> {
     const { key, conversation, source, request } = attempt;
-    const direct = !platform.files && performance.now() >= this.#directFromMs ? `,direct ${base64('1')}` : '';
+    const direct = canUploadDirectly() && performance.now() >= this.#directFromMs ? `,direct ${base64('1')}` : '';
     const response = await request('/v1/uploads', {
       method: 'POST',
       headers: {
@@ -173,10 +173,10 @@ export class Uploads {
 
   // Returns undefined if the file must go through the node instead.
   async #sendDirectly(attempt: Attempt, path: string, target: Target): Promise<Response | undefined> {
-    const { source, progress, signal } = attempt;
-    if (await putDirectly(target, source, (sentBytes) => progress(sentBytes, source.sizeBytes), signal)) {
+    const { source, hash, progress, signal } = attempt;
+    if (hash && (await putDirectly(target, source, (sentBytes) => progress(sentBytes, source.sizeBytes), signal))) {
       try {
-        return await finishDirectly(attempt, path);
+        return await finishDirectly(attempt, path, hash);
       } catch (error) {
         if (error instanceof UnreachableError) throw error; // The node has failed, not the store.
       }

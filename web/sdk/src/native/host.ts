@@ -1,5 +1,5 @@
 // What an app supplies where there is neither a browser nor Node.js.
-import { callback, object } from '../base/checks.js';
+import { callback, object, typeName } from '../base/checks.js';
 import { ChasquiError } from '../base/error.js';
 import type { Hash, Store } from '../platform.js';
 
@@ -61,4 +61,21 @@ export function fromHost<Name extends keyof Host>(name: Name): NonNullable<Host[
 /** @internal */
 export function hostHash(): Hash | undefined {
   return current?.blake2b?.();
+}
+
+function checked(name: string, count: number, bytes: unknown): Uint8Array {
+  if (ArrayBuffer.isView(bytes) && bytes.byteLength === count)
+    return new Uint8Array(bytes.buffer, bytes.byteOffset, count);
+  const expected = `${name}() must return a Uint8Array of ${String(count)} bytes`;
+  throw new ChasquiError('INVALID_ARGUMENT', `useHost(): ${expected}, but its result is of type ${typeName(bytes)}`);
+}
+
+/** @internal */
+export function hostRandom(count: number): Uint8Array {
+  return checked('random', count, fromHost('random')(count));
+}
+
+/** @internal */
+export async function hostSha256(text: string): Promise<Uint8Array> {
+  return checked('sha256', 32, await fromHost('sha256')(new TextEncoder().encode(text)));
 }

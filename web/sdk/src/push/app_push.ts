@@ -31,7 +31,7 @@ async function callWhenOnline(account: Subscriber, method: 'PUT' | 'DELETE', bod
 }
 
 // Only the latest call may take effect, so each waits for the one before it.
-const turns = /* @__PURE__ */ new WeakMap<Subscriber, Promise<unknown>>();
+const turns = new WeakMap<Subscriber, Promise<unknown>>();
 
 function inTurn(account: Subscriber, method: 'PUT' | 'DELETE', body?: object): Promise<void> {
   rule('an Account', (value) => 'untilSynced' in Object(value))(account, 'account');

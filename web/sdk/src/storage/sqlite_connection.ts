@@ -118,7 +118,9 @@ export class SqliteConnection {
     const done = this.#turn.then(async () => {
       const transaction = new Transaction(this.#database);
       try {
-        transaction.run(mode === 'write' ? 'BEGIN IMMEDIATE' : 'BEGIN');
+        // Only this connection writes, so reads are consistent without a transaction's two round trips.
+        if (mode === 'read') return await body(transaction);
+        transaction.run('BEGIN IMMEDIATE');
         const value = await body(transaction);
         await transaction.query('COMMIT');
         return value;

@@ -7,7 +7,15 @@ import { BrowserArchive, createArchive } from './browser_archive.js';
 import { alone } from '../base/bytes.js';
 import { Database, result } from './database.js';
 import { asError, ChasquiError } from '../base/error.js';
-import { sourceOf, type FileSource, type FreeSpace, type Login, type Said, type Store } from '../platform.js';
+import {
+  sourceOf,
+  totalBytes,
+  type FileSource,
+  type FreeSpace,
+  type Login,
+  type Said,
+  type Store,
+} from '../platform.js';
 import { claimIndex } from '../search/search_index.js';
 
 const prefix = 'chasqui/';
@@ -66,7 +74,7 @@ export class StoreBrowser implements Store {
   ) {
     this.#database = database;
     this.#epoch = epoch;
-    this.#sizeBytes = records.reduce((sum, { length }) => sum + length, 0);
+    this.#sizeBytes = totalBytes(records);
     this.#lastKey = lastKey;
   }
 
@@ -131,7 +139,7 @@ export class StoreBrowser implements Store {
       transaction.objectStore('journal').clear();
       for (const { key, row } of rows) transaction.objectStore('journal').put(row, key);
     });
-    this.#sizeBytes = records.reduce((sum, { length }) => sum + length, 0);
+    this.#sizeBytes = totalBytes(records);
   }
 
   async #read(store: string, key: string): Promise<unknown> {

@@ -1,9 +1,7 @@
 // A store in memory. Like a folder, it keeps no history.
-import { toHex } from '../base/bytes.js';
-import { ChasquiError } from '../base/error.js';
-import { fromHost, type Storage } from '../native/host.js';
-import { blobOfAttachment } from '../native/host_files.js';
-import type { FileSource, Login, Store } from '../platform.js';
+import type { Storage } from '../native/host.js';
+import { blobOfAttachment, missingCopyError, newFileReference } from '../native/host_files.js';
+import { totalBytes, type FileSource, type Login, type Store } from '../platform.js';
 
 interface Contents {
   journal: Uint8Array[];
@@ -38,7 +36,7 @@ class StoreMemory implements Store {
   constructor(contents: Contents) {
     this.#contents = contents;
     this.records = [...contents.journal];
-    this.sizeBytes = this.records.reduce((sum, { length }) => sum + length, 0);
+    this.sizeBytes = totalBytes(this.records);
   }
   reopen(): Promise<Store> {
     return Promise.resolve(new StoreMemory(this.#contents));
@@ -77,15 +75,14 @@ class StoreMemory implements Store {
   }
 
   async keepFile(file: Blob | string): Promise<string> {
-    const reference = toHex(fromHost('random')(16));
+    const reference = newFileReference();
     const blob = await blobOfAttachment(file);
     this.#contents.files.set(reference, new Uint8Array(await blob.arrayBuffer()));
     return reference;
   }
   openFile(reference: string): Promise<FileSource> {
     const bytes = this.#contents.files.get(reference);
-    if (!bytes)
-      return Promise.reject(new ChasquiError('NOT_FOUND', 'the store no longer has this file: attach it again'));
+    if (!bytes) return Promise.reject(missingCopyError());
     return Promise.resolve({
       id: reference,
       sizeBytes: bytes.length,

@@ -2,12 +2,11 @@
 //
 // Each opening raises an epoch, which every write checks first. If a second process opens the database, the first one
 // therefore stops writing. Unlike a lock, this survives a kill, and lets iOS freeze the app.
-import { toHex } from '../base/bytes.js';
 import { callback } from '../base/checks.js';
 import { ChasquiError } from '../base/error.js';
-import { fromHost, type Storage } from '../native/host.js';
-import { blobOfAttachment } from '../native/host_files.js';
-import type { FileSource, Login, Store } from '../platform.js';
+import type { Storage } from '../native/host.js';
+import { blobOfAttachment, missingCopyError, newFileReference } from '../native/host_files.js';
+import { totalBytes, type FileSource, type Login, type Store } from '../platform.js';
 import type { RowArchive } from './row_archive.js';
 import { archiveIndex, archiveTables, openSqliteArchive } from './sqlite_archive.js';
 import { bytesOf, SqliteConnection, type SqliteDatabase, type Transaction } from './sqlite_connection.js';
@@ -85,10 +84,6 @@ async function claim(transaction: Transaction): Promise<number> {
   return Number(await epochOf(transaction));
 }
 
-function sizeOf(records: Uint8Array[]): number {
-  return records.reduce((sum, { length }) => sum + length, 0);
-}
-
 class StoreSqlite implements Store {
   readonly records: Uint8Array[];
   readonly said = [];
@@ -103,7 +98,7 @@ class StoreSqlite implements Store {
     this.#connection = connection;
     this.#epoch = epoch;
     this.records = records;
-    this.sizeBytes = sizeOf(records);
+    this.sizeBytes = totalBytes(records);
   }
 
   static async open(connect: Connect, previousEpoch?: number): Promise<StoreSqlite> {
@@ -146,14 +141,14 @@ class StoreSqlite implements Store {
 
   async append(records: Uint8Array[]): Promise<void> {
     await this.#write((transaction) => records.forEach((record) => transaction.put('journal', null, record)));
-    this.sizeBytes += sizeOf(records);
+    this.sizeBytes += totalBytes(records);
   }
   async replace(records: Uint8Array[]): Promise<void> {
     await this.#write((transaction) => {
       transaction.run('DELETE FROM journal');
       for (const record of records) transaction.put('journal', null, record);
     });
-    this.sizeBytes = sizeOf(records);
+    this.sizeBytes = totalBytes(records);
   }
 
   async login(): Promise<Login | undefined> {
@@ -173,7 +168,7 @@ class StoreSqlite implements Store {
   // The copy takes several transactions, so that other writes get through. After a crash, forgetFiles() deletes it.
   async keepFile(file: Blob | string): Promise<string> {
     const blob = await blobOfAttachment(file);
-    const reference = toHex(fromHost('random')(16));
+    const reference = newFileReference();
     try {
       for (let start = 0; start === 0 || start < blob.size; start += chunkBytes * chunksPerWrite) {
         const bytes = new Uint8Array(await blob.slice(start, start + chunkBytes * chunksPerWrite).arrayBuffer());
@@ -191,7 +186,7 @@ class StoreSqlite implements Store {
   }
   async openFile(reference: string): Promise<FileSource> {
     const [file] = await this.#select<{ size: number }>('SELECT size FROM files WHERE reference = ?', reference);
-    if (!file) throw new ChasquiError('NOT_FOUND', 'the store no longer has this file: attach it again');
+    if (!file) throw missingCopyError();
     return {
       id: reference,
       sizeBytes: file.size,
