@@ -181,6 +181,7 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
     asks_.look_at_waiting(now, out);
   }
   clock_.observe(now, out);
+  if (beat_due_ == MonoTime::never()) health_.skip_idle_seconds(now.mono);
   std::visit([&](auto& in) { input(now, in, out); }, input_value);
   const bool* more_follow = more_follow_of(input_value);
   is_unsettled_ = more_follow != nullptr && *more_follow;

@@ -133,6 +133,15 @@ void report_syncs(Nodes& world, int length_s, const std::vector<int>& lengths_ms
   }
 }
 
+TEST(NodePerformance, an_idle_standalone_node_forgets_its_slow_syncs) {
+  Nodes world(1);
+  report_syncs(world, 20, {300});
+  ASSERT_EQ(world.node(1).performance().disk_sync, milliseconds(300));
+  world.run_for(seconds(25));
+  report_syncs(world, 2, {2});
+  EXPECT_LE(world.node(1).performance().disk_sync, milliseconds(2));
+}
+
 TEST(DegradedNode, spreads_its_shards_and_does_not_recover_because_a_second_node_is_slow) {
   Nodes world(3);
   report_syncs(world, 20, {2, 2, 2});

@@ -121,6 +121,19 @@ PerResource<DelayComparison> HealthMonitor::compare() const {
   return delays;
 }
 
+void HealthMonitor::skip_idle_seconds(MonoTime now) {
+  if (proposals_.oldest_append()) return;  // It has waited for its disk.
+  const std::int64_t passed =
+      std::min<std::int64_t>((now - second_began_).ns / seconds(1).ns, DelayWindow::length_s + 1);
+  for (std::int64_t skipped = 1; skipped < passed; ++skipped) {
+    syncs_.end_second();
+    lags_.end_second();
+    saturated_seconds_ <<= 1;
+    busy_seconds_ <<= 1;
+    second_began_ = now + seconds(-1);
+  }
+}
+
 void HealthMonitor::end_second(MonoTime now, Outputs& out) {
   // A sync that takes several seconds counts in each of them.
   if (const auto oldest = proposals_.oldest_append(); oldest && *oldest < second_began_ && !has_synced_)

@@ -32,6 +32,8 @@ class HealthMonitor {
   void observe(MonoTime now, const LogAppended& appended);
   [[nodiscard]] bool has_second_passed(MonoTime now) const { return now - second_began_ >= seconds(1); }
   void end_second(MonoTime now, Outputs& out);
+  // A node without peers has no regular timer. This ages its measurements by the seconds in which it had no step.
+  void skip_idle_seconds(MonoTime now);
   [[nodiscard]] MonoTime next_deadline() const { return lag_probe_; }
 
   void clock_received(MonoTime now, NodeId from, const peer::Clock& clock);
