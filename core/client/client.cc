@@ -23,6 +23,8 @@ constexpr bool are_invariants_checked = false;
 constexpr std::uint64_t client_message_bytes_max = 200'000;  // below what a server takes as one WebSocket message
 constexpr int client_message_frames_max = 1'000;
 constexpr std::uint64_t marks_requests_max = 2;
+// A sync finds its conversations one by one. A request for each would use up the session's rate of reads.
+constexpr Duration marks_batch_delay = milliseconds(250);
 constexpr std::uint64_t marks_journaled_at_once = 64;
 constexpr Duration marks_again = seconds(900);
 
@@ -300,6 +302,7 @@ void ClientImpl::say_requests(MonoTime now) {
   while (marks_at_ <= now && requests_.count(Asked::Marks) < marks_requests_max) {
     std::vector<ConversationId> conversations = receipts_.next_to_ask();
     if (conversations.empty()) break;
+    if (conversations.size() < bounds::marks_asked_max) marks_at_ = now + marks_batch_delay;
     Marks marks;
     for (const ConversationId& conversation : conversations) {
       marks.add_conversations(conversation.str());

@@ -98,6 +98,26 @@ TEST_F(ClientTest, a_device_that_was_away_sees_the_ticks_of_what_another_said_me
   EXPECT_EQ(tablet.heard<MarksMoved>()[0].read, Seq(1));
 }
 
+TEST_F(ClientTest, a_new_device_requests_the_receipts_of_many_conversations_together) {
+  settle();
+  for (std::uint64_t user = 3; user < 43; ++user) {
+    const ConversationId conversation = ConversationId::direct(UserId(1), UserId(user));
+    ASSERT_TRUE(ana.send(conversation, "hola").ok());
+    settle_for(100);
+    Receipt& receipt = server.marks[{conversation.str(), user}];
+    receipt.set_conversation(conversation.str());
+    receipt.set_user(user);
+    receipt.set_delivered_seq(1);
+    receipt.set_read_seq(1);
+  }
+  ModelDevice tablet(server, 1, 2);
+  server.marks_requests = 0;
+  tablet.open();
+  tablet.settle_for(1'000);
+  EXPECT_THAT(tablet.heard<MarksMoved>(), SizeIs(40));
+  EXPECT_LE(server.marks_requests, 3);
+}
+
 TEST_F(ClientTest, ticks_that_a_server_lost_are_asked_for_after_a_while) {
   settle();
   ASSERT_TRUE(ana.send(chat, "hola").ok());

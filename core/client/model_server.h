@@ -48,6 +48,7 @@ struct ModelServer {
   std::map<std::pair<std::uint64_t, std::string>, IndexEntry> index;
   std::map<std::uint64_t, std::uint64_t> versions;
   std::map<std::pair<std::string, std::uint64_t>, Receipt> marks;
+  int marks_requests = 0;
   std::map<int, Session> sessions;  // live, by connection
   std::deque<Fault> faults;
   std::uint32_t epoch = 1;
@@ -184,6 +185,7 @@ struct ModelServer {
         *history.add_events() = log[seq - 1];
       }
     } else if (frame.has_marks()) {
+      ++marks_requests;
       answer.mutable_marks();
       for (const std::string& conversation : frame.marks().conversations()) {
         for (const auto& [key, mark] : marks) {
