@@ -1,6 +1,7 @@
 #include "core/replica/snapshot_source.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "core/base/check.h"
@@ -42,7 +43,8 @@ void SnapshotSource::pull(Now now, NodeId from, const peer::SnapshotPull& pull, 
     close(found, NoteKind::SnapshotLost, out);  // it has begun anew
     found = streams_.end();
   }
-  if (found != streams_.end() && pull.part() != 0 && CHASQUI_MAYBE("stream_lost")) {
+  // A chance at every part would keep a large shard from ever arriving in the simulator.
+  if (found != streams_.end() && std::has_single_bit(pull.part()) && CHASQUI_MAYBE("stream_lost")) {
     close(found, NoteKind::SnapshotLost, out);
     found = streams_.end();
   }
