@@ -56,6 +56,23 @@ TEST_F(PassiveMembers, are_the_bots_and_whoever_is_suspended) {
   EXPECT_EQ(passive(), "shop");
 }
 
+TEST_F(PassiveMembers, are_pushed_to_the_sessions_of_the_others) {
+  world.run_for(seconds(3));
+  const Client session = world.connect(2, ana);
+  world.run_for(seconds(1));
+  const auto pushed_after = [&](api::Operation change) {
+    EXPECT_EQ(call(world, nullptr, change, "user: 'beto'").code, 0U);
+    world.run_for(seconds(3));
+    int count = 0;
+    for (const client::ServerFrame& frame : world.received(session)) {
+      if (frame.has_group_receipts()) count = frame.group_receipts().passive_size();
+    }
+    return count;
+  };
+  EXPECT_EQ(pushed_after(suspend_user), 2);
+  EXPECT_EQ(pushed_after(restore_user), 1);
+}
+
 TEST_F(PassiveMembers, do_not_reveal_a_block) {
   ASSERT_EQ(call(world, &beto, block_user, "conversation: 'ana'").code, 0U);
   EXPECT_EQ(passive(), "shop");
