@@ -1,5 +1,7 @@
 #include "sim/invariants/i23_settles.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 
 namespace chasqui::sim {
@@ -8,6 +10,10 @@ void Settles::see(Time at, const Fact& fact) {
   if (const auto* healed = fact.get_if<Healed>()) {
     healed_ = at;
     bound_ += healed->backlog;
+  } else if (const auto* lost = fact.get_if<ReplicaLost>()) {
+    if (lost->on) lost_.emplace(lost->node, lost->shard);
+    const bool has_joined = !lost->on && lost_.erase({lost->node, lost->shard}) > 0;
+    if (has_joined && healed_ >= 0) bound_ = std::max(bound_, at - healed_ + next_replica_within);
   } else if (fact.is<Settled>()) {
     if (judged_) return;
     judged_ = true;

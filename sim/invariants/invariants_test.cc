@@ -407,6 +407,12 @@ TEST(Invariant, i23_settling_takes_no_longer_than_its_bound) {
   EXPECT_GT(found(slow, {Healed{}, Settled{}}, 11 * second), 0U);
   EXPECT_GT(found(never, {Healed{}, NotSettled{"device 1"}}, second), 0U);
   EXPECT_GT(found(silent, {Healed{}}, second), 0U);
+  const ReplicaLost lost{.node = 0, .shard = ShardId(), .on = true};
+  const ReplicaLost joined{.node = 0, .shard = ShardId(), .on = false};
+  Settles joining(10 * second), stuck(10 * second), not_lost(10 * second);
+  EXPECT_EQ(found(joining, {lost, Healed{}, joined, Settled{}}, 9 * second), 0U);
+  EXPECT_GT(found(stuck, {lost, Healed{}, joined, Settled{}}, 16 * second), 0U);
+  EXPECT_GT(found(not_lost, {Healed{}, joined, Settled{}}, 9 * second), 0U);
 }
 
 TEST(Invariant, i24_a_request_is_answered_or_its_session_ends) {

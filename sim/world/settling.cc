@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/turns.h"
+#include "sim/invariants/i23_settles.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
@@ -19,8 +20,6 @@ constexpr Time afterwards = 9 * second;
 constexpr Time afterwards_in_cluster = 20 * second;
 // Background jobs back off and poll, so I23 does not bound them. They get this long after healing.
 constexpr Time jobs_bound = 180 * second;
-// A new store copies its shards a few at a time, and I34 bounds each copy. I23 requires that the replicas keep joining.
-constexpr Time next_replica_within = 15 * second;
 // A page is asked for when the one before has come; a node that is busy reading answers late.
 constexpr std::uint64_t page_round_ms = 200;
 
@@ -109,8 +108,8 @@ void Settling::look() {
   for (const auto& device : world_.devices) {
     if (device->up() && !device->client->marks_are_confirmed()) device->read_at = now();
   }
-  if (const std::size_t out = world_.stores.replicas_out(); std::exchange(replicas_out_, out) > out && out > 0)
-    bound_ = std::max(bound_, now() - course_.healed_at() + next_replica_within);
+  if (const std::size_t out = world_.stores.replicas_out(); std::exchange(replicas_out_, out) > out)
+    bound_ = std::max(bound_, now() - course_.healed_at() + Settles::next_replica_within);
   std::string missing = unsettled();
   if (missing.empty()) missing = world_.moves.finish();
   const Time later = plan_.is_cluster() ? afterwards_in_cluster : afterwards;
