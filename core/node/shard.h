@@ -177,7 +177,7 @@ struct Shard {
   bool is_held = false;            // its replica counts: else it is being erased, or was (holdings.h)
   bool is_elected = false;         // replica.leads(), as Liveness last saw it
   bool is_touched = false;         // it is to have a turn in this step (shards.h)
-  bool doubts_next_flush = false;  // which may be of the state that was erased
+  bool doubts_next_flush = false;  // which may be of a state that was erased or replaced
   bool has_stopped = false;        // its replica, and that was noted
   bool is_damaged = false;         // its rows here are unreadable or wrong, so they are not copied to other nodes
   // The followers that need such a copy get no Raft messages until then, so that they can elect another replica.

@@ -232,6 +232,67 @@ TEST(ShardCopy, outlasts_the_log_in_memory_and_reports_its_progress) {
   EXPECT_EQ(town.world.node(3).watch(town.world.now()).replicas_behind, 0U);
 }
 
+std::uint64_t applied_at_3(const Town& town) {
+  state::Shard numbers;
+  EXPECT_TRUE(numbers.ParseFromString(town.world.store_of(3).get(keys::numbers(town.shard)).value_or("")));
+  return numbers.applied_index();
+}
+
+// Node 3 copies the leader's state, but gets none of its log, and begins a trim. The next leader has just restarted
+// from an older state, which node 3 copies too. Returns the index of the first copy.
+std::uint64_t copy_an_older_state_during_a_trim(Town& town) {
+  const Client client = town.world.connect(1, town.ana);
+  town.leave_behind(client);
+  const std::size_t first = town.world.leader_of(town.shard);
+  const std::size_t second = 3 - first;
+  town.chat(client, 10);
+  town.world.flush(second);
+  town.chat(client, 10);
+  town.world.is_dropped = [&town](std::size_t, std::size_t to, const std::string&) {
+    return to == 3 && town.world.store_of(3).get(keys::ingested(town.shard)).has_value();
+  };
+  town.world.restart(3);
+  town.world.run_for(seconds(3));
+  const std::uint64_t newer = applied_at_3(town);
+  town.world.input(3, TrimLogs{});
+  town.world.run_for(milliseconds(200));
+  town.world.kill(first);
+  town.world.kill(second);
+  town.world.restart(second);
+  town.world.is_dropped = nullptr;
+  for (int step = 0; step < 10'000 && applied_at_3(town) == newer; ++step) town.world.run_for(milliseconds(1));
+  EXPECT_LT(applied_at_3(town), newer);
+  return newer;
+}
+
+void expect_that_3_restarts_with_all_rows(Town& town) {
+  town.world.kill(3);
+  town.world.restart(3);
+  town.world.run_for(seconds(12));
+  EXPECT_EQ(town.world.count_notes(3, NoteKind::ReplicaStopped), 0U);
+  EXPECT_TRUE(town.rows(3) == town.rows(town.world.runs(1) ? 1 : 2));
+}
+
+TEST(ShardCopy, of_an_older_state_makes_a_trim_wait_for_another_flush) {
+  Town town(testing::short_logs());
+  const std::uint64_t newer = copy_an_older_state_during_a_trim(town);
+  town.world.run_for(seconds(15));
+  ASSERT_EQ(town.trimmed.size(), 1U);
+  EXPECT_TRUE(town.trimmed[0].is_complete);
+  EXPECT_GE(town.world.log_of(3, town.shard).snapshot.index.value(), newer);
+  expect_that_3_restarts_with_all_rows(town);
+}
+
+TEST(ShardCopy, of_an_older_state_ignores_a_late_flush_of_the_newer_one) {
+  Town town(testing::short_logs());
+  const std::uint64_t newer = copy_an_older_state_during_a_trim(town);
+  for (int step = 0; step < 1'000 && applied_at_3(town) < newer; ++step) town.world.run_for(milliseconds(1));
+  ASSERT_GE(applied_at_3(town), newer);
+  town.world.input(3, StoreFlushed{{{town.shard, RaftIndex(newer)}}});
+  town.world.run_for(milliseconds(300));
+  expect_that_3_restarts_with_all_rows(town);
+}
+
 TEST(ShardCopy, that_starts_over_says_so) {
   Town town(slow_copies());
   const std::size_t source = town.begin_to_catch_up();

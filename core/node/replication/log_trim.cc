@@ -73,10 +73,11 @@ void LogTrim::move(Now now, Outputs& out) {
 void LogTrim::check_invariants() const {
   CHASQUI_ASSERT(targets_.empty() || due_ != MonoTime::never(), "a trim continues until it completes or times out");
   for (const auto& [id, target] : targets_) {
-    const Shard* shard = shards_.find(id);
-    CHASQUI_ASSERT(shard != nullptr, "a target is forgotten with its replica");
-    CHASQUI_ASSERT(target.index <= shard->machine.applied_index(), "only applied entries are trimmed");
+    CHASQUI_ASSERT(shards_.find(id) != nullptr, "a target is forgotten with its replica");
   }
+  // A target is ahead of the state after the copy of an older one, and waits until it has been flushed again.
+  for (const Shard* shard : shards_.held())
+    CHASQUI_ASSERT(shard->flushed <= shard->machine.applied_index(), "only applied entries count as flushed");
 }
 
 }  // namespace chasqui

@@ -105,6 +105,11 @@ void StateTransfer::ingested(Now now, StreamIngested& in, Outputs& out) {
   if (!done) return;
   Shard& shard = shards_.at(done->shard);
   CHASQUI_ASSERT(!rows_.is_ahead(shard.id), "nothing is applied while a state is on its way");
+  // An earlier copy may have been ahead of this one. Its flushes say nothing about the entries that are applied again.
+  if (done->ingested.applied < shard.machine.applied_index()) {
+    shard.flushed = std::min(shard.flushed, done->ingested.applied);
+    shard.doubts_next_flush = true;
+  }
   shard.machine.reload();
   CHASQUI_ASSERT(shard.machine.applied_index() == done->ingested.applied, "what was ingested is what is read");
   replica::Outputs outputs;
