@@ -280,6 +280,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader, private Tun
   bool is_unsettled_ = false;                             // the last step left its work to the next one
   MonoTime now_;                                          // of the last step
   WallTime wall_;                                         // likewise
+  MonoTime stale_sends_until_;                            // Forwarded sends may have expired during a pause.
   std::vector<AppliedEntry> applied_;                     // in it
   MonoTime applied_at_;                                   // when something was applied last,
   std::size_t applied_then_ = 0;                          // and how many commands at that moment

@@ -22,6 +22,7 @@ Duration heartbeat_grid(const Limits& limits) {
 
 // Who has peers makes a step each second. If not, this process stood still, and not what it waited for.
 constexpr Duration frozen_after = milliseconds(1'500);
+constexpr Duration sockets_drained_after = seconds(1);
 
 meta::SharedMap map_of(const NodeConfig& config) {
   state::ClusterMap map;
@@ -159,11 +160,12 @@ void Node::Impl::start(Now now, Outputs& out) {
 }
 
 void Node::Impl::step(Now now, Input input_value, Outputs& out) {
-  const bool stood_still = now.mono - now_ > frozen_after;
+  const Duration elapsed = now.mono - now_;
+  const std::int64_t elapsed_ms = elapsed.ns / 1'000'000;
+  const bool stood_still = elapsed > frozen_after;
   // A hypervisor may stop the monotonic clock during a pause, and only correct the wall clock afterwards.
   // A correction in either direction may hide such a pause.
-  const std::int64_t hidden_ms =
-      std::abs(now.wall.ms - std::exchange(wall_, now.wall).ms - (now.mono - now_).ns / 1'000'000);
+  const std::int64_t hidden_ms = std::abs(now.wall.ms - std::exchange(wall_, now.wall).ms - elapsed_ms);
   const bool may_have_stood_still = hidden_ms > frozen_after.ns / 1'000'000;
   if (std::cmp_greater(hidden_ms, config_.limits.election_timeout_ms / 10)) {
     for (Shard* shard : shards_.held()) shard->replica.suspend_lease(now.mono);
@@ -179,6 +181,8 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   } else if ((stood_still || may_have_stood_still) && !is_alone()) {
     sessions_.doubt(now, out);
     asks_.look_at_waiting(now, out);
+    if (std::cmp_greater(elapsed_ms + hidden_ms, config_.limits.deadline_ms_max))
+      stale_sends_until_ = now.mono + sockets_drained_after;
   }
   clock_.observe(now, out);
   if (beat_due_ == MonoTime::never()) health_.skip_idle_seconds(now.mono);

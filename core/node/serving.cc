@@ -148,6 +148,10 @@ void Node::Impl::take(Now now, NodeId from, const peer::Ask& ask, Outputs& out) 
         return;
       }
       if (request->frame.has_ack()) return receipts_.ack(now, *shard, *request, request->frame.request_id());
+      // The deadline does not count the time in this node's socket. Meanwhile, the device may have got a new ID, missed
+      // this message in the history, and sent it again.
+      if (request->frame.has_send() && now.mono < stale_sends_until_)
+        return refuse(now, asker, client::UNAVAILABLE, "this shard's leader was paused: try again", out, 200);
       return serve(now, *shard, request, out);
     }
     case peer::Ask::kHandle: return served(OwnerOf{ask.handle()});
