@@ -189,9 +189,13 @@ const steps: Record<string, () => Promise<void>> = {
     await new Promise((resolve) => setTimeout(resolve, 4_000));
     expect(await storedCount(), before);
     // A page that is stored but not yet journaled when the account closes is a gap again afterwards.
+    // The SDK does not report when it has journaled a page, so each attempt waits longer for that.
+    let pauseMs = 250;
     await eventually(async () => {
       await reopen({ historyBytesMax: 1e6 });
       await eventually(() => chat.storedSince === undefined);
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+      pauseMs *= 2;
       await reopen();
       return chat.storedSince === undefined;
     });
