@@ -47,7 +47,9 @@ void Moves::look(VirtualNode& node) {
 std::string Moves::finish() {
   for (const auto& [file, blob] : model().blobs()) {
     const ShardId shard = shard_of(file.first, {plan_.shards});
-    if (blob.is_moved || !bucket_.contains({shard, file.second, blob.stored_index})) continue;
+    // A direct upload never moves, although its entry may have stored the same file for another conversation too.
+    if (blob.is_moved || !blob.direct_id.empty()) continue;
+    if (!bucket_.contains({shard, file.second, blob.stored_index})) continue;
     if (model().level({0, shard}) < levels::moved_blobs) continue;
     const std::string missing = absl::StrCat("shard ", shard.value(), " has not recorded that a file has moved");
     for (const auto& node : world_.nodes) look(*node);
