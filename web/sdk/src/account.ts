@@ -1011,6 +1011,7 @@ export class Account extends Emitter<AccountEvents> {
   // Another tab now holds the device, so its in-memory state has to be rebuilt.
   async #onMoved(): Promise<void> {
     this.#calls.onMoved(this.conversations).catch(() => this.#calls.stop()); // An older tab has no calls.
+    const inherited = this.#outbox.onMoved();
     const [backlog, overview] = [this.ask('notShown'), this.ask('overview')];
     this.#inBackground(backlog.then((all) => all.forEach((one) => this.#hear({ kind: 'event', ...one }))));
     this.ask('facts').then(
@@ -1021,7 +1022,7 @@ export class Account extends Emitter<AccountEvents> {
     this.deviceNumber = state.device;
     this.#actions.replaceRefusals(state.refusals ?? []);
     this.#hear({ kind: 'connection', ...connectionOf(state) });
-    this.#outbox.onMoved(state.sending);
+    this.#outbox.settleSent(inherited, state.sending);
     this.#onClock(state.serverAheadMs ?? 0);
     if (state.quiet) this.#quiet.update(state.quiet);
     if (state.settings) this.#onSettings(state.settings);

@@ -174,3 +174,28 @@ test('an_account_ends_if_the_provider_has_no_token_or_that_of_another_user', opt
     await guest.close();
   }
 });
+
+test('a_message_that_is_written_while_the_login_expires_is_not_reported_as_accepted', options, async () => {
+  const lifetimesS = [2];
+  const token = async (): Promise<string> => {
+    const request = { external_id: 'typist', expires_in_s: lifetimesS.shift() ?? assert.fail('the backend is down') };
+    return (await server.callAs<{ token: string }>(shop.token, 'POST', '/v1/embedded/logins', request)).token;
+  };
+  const guest = server.use(await Account.loginEmbedded({ server: server.url, token, store: server.store('typist') }));
+  const chat = await guest.conversation('shop');
+  await guest.once('connection', ({ isOnline }) => !isOnline);
+  const messages = [];
+  while (!guest.trouble.includes('renew')) {
+    messages.push(chat.send(String(messages.length)));
+    await sleep(2);
+  }
+  await chat.send('last').storing;
+  assert.deepEqual(new Set(messages.map(({ state }) => state)), new Set(['sending']));
+
+  lifetimesS.push(60);
+  await Promise.all(messages.map((message) => message.until('accepted')));
+  assert.deepEqual(
+    messages.map(({ number }) => number),
+    messages.map((_, i) => i + 1),
+  );
+});

@@ -21,6 +21,7 @@ export class Outbox {
   readonly #observer: Observer;
   readonly #unqueued = new Map<string, Message>(); // by idempotency key, until the device has queued them
   readonly #queued = new Map<string, Message>(); // by keyOf()
+  readonly #unstored = new Map<string, Message>(); // by idempotency key, until the device has them on disk
   readonly #storing = new Set<Promise<void>>();
   readonly #wakers: (() => void)[] = []; // one for each flush() that waits
   readonly #turns = new WeakMap<Conversation, Promise<unknown>>();
@@ -49,10 +50,12 @@ export class Outbox {
     const { generation } = this.#host.restores;
     const key = toHex(this.#host.random(16));
     this.#unqueued.set(key, message);
+    this.#unstored.set(key, message);
     this.#onChanged();
     const prepared = Promise.resolve(draft.amends ? undefined : this.#turns.get(conversation)).then(prepareFiles);
     const storing = prepared
       .then((files) => this.#host.ask('send', { ...draft, files, conversation: conversation.id, key, generation }))
+      .finally(() => this.#unstored.delete(key))
       .then(async (place) => {
         if (place.outboxSeq === draft.amends && this.#unqueued.delete(key)) this.#settle(message, '');
         // A tab that has closed since then queued the message. It is either still in the outbox or has been sent.
@@ -87,11 +90,22 @@ export class Outbox {
     message.changed();
     return undefined;
   }
-  // After a takeover by another tab, a message that is no longer queued was sent by the previous tab.
-  onMoved(stillQueued: Place[]): void {
+  // Call it as soon as another device has taken over. Returns the messages that the previous one may have sent.
+  onMoved(): Set<Message> {
+    // The previous device may never have stored these. The new one is asked to, and may number them differently.
+    const places = new Map([...this.#queued].map(([place, message]) => [message, place]));
+    for (const [key, message] of this.#unstored) {
+      if (!this.#queued.delete(places.get(message) ?? '') && !this.#unqueued.delete(key)) continue;
+      message.outboxSeq = undefined;
+      this.#unqueued.set(key, message);
+    }
+    return new Set(this.#queued.values());
+  }
+  // `stillQueued` can omit a message that was written after the takeover, so it only speaks for the inherited ones.
+  settleSent(inherited: Set<Message>, stillQueued: Place[]): void {
     const keys = new Set(stillQueued.map(keyOf));
     for (const [key, message] of this.#queued) {
-      if (keys.has(key)) continue;
+      if (keys.has(key) || !inherited.has(message)) continue;
       this.#queued.delete(key);
       this.#settle(message, key);
     }
