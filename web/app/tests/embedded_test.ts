@@ -129,6 +129,7 @@ test('a_renewal_survives_failures_and_does_not_interrupt_typing', async () => {
   const page = await context.newPage();
   await page.goto(shopUrl);
   await shows(page, 'About my refund');
+  await page.getByText('No connection').waitFor({ state: 'hidden' }); // The stored messages appear before it connects.
   await field(page).pressSequentially('still ');
   await page.route(/chat-login/, (route) => route.fulfill({ status: 502 }));
   await page.route(/chat-login/, (route) => route.abort(), { times: 1 });

@@ -7,6 +7,7 @@ import { after, before, test } from 'node:test';
 import type { FileDetails, Message } from '@chasqui/client';
 import type { Browser, BrowserContext, Locator, Page, WebSocketRoute } from 'playwright-core';
 
+import { temporaryFolder } from '../../../tests/harness/node/processes.mjs';
 import { HttpProxy, type Seen } from '../../../tests/harness/proxy/http_proxy.mjs';
 import { Server } from '../../sdk/tests/server.js';
 import { hasWidth } from './media_chat.js';
@@ -278,7 +279,10 @@ test('a_file_that_exceeds_the_storage_names_that_cause', async () => {
   await limitQuota(page, 6e6);
   await page.reload();
   await page.waitForTimeout(31_000); // Chromium remembers the free space for that long.
-  await scene.attach('huge.bin', Buffer.alloc(40e6, 1), 'application/octet-stream');
+  // Playwright copies a buffer into the page as text, which takes too long on a busy machine.
+  const file = `${temporaryFolder()}/huge.bin`;
+  writeFileSync(file, Buffer.alloc(40e6, 1));
+  await page.locator('.composer input[type=file]').setInputFiles(file);
   await scene.ana.click('Send');
   await page.locator('.unsent').getByText('Browser storage is full').waitFor();
 });
