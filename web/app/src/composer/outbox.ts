@@ -141,13 +141,16 @@ class Outbox {
   }
 
   async #resume(owner: string, sending: Message[]): Promise<void> {
+    // A takeover can clear a message's number during the awaits below.
+    const numbered = new Map(sending.map((one) => [`${one.conversation.id}/${String(one.outboxSeq)}`, one]));
     for (const entry of allEntries()) {
       if (entry.owner !== owner || entry.failure !== undefined) continue;
       const conversation = await this.#account.conversation(entry.conversation);
-      const message = sending.find((one) => one.conversation === conversation && one.outboxSeq === entry.outboxSeq);
+      const place = `${conversation.id}/${String(entry.outboxSeq)}`;
+      const message = entry.outboxSeq === undefined ? undefined : numbered.get(place);
       // A page that closed right after the response has left only the SDK's refusal, whose ID is the message's place.
-      const refusal = this.#account.refusals.find(({ id }) => id === `${conversation.id}/${String(entry.outboxSeq)}`);
-      if (message && entry.outboxSeq !== undefined) void this.#track(entry, message);
+      const refusal = this.#account.refusals.find(({ id }) => id === place);
+      if (message && (await wasStored(message))) void this.#track(entry, message);
       else if (refusal) await this.#fail(entry, refusal.error);
       else if (entry.isStored) removeEntry(entry);
       else this.#enqueue(conversation, entry);
@@ -241,6 +244,14 @@ class Outbox {
       inTimeline.value = inTimeline.peek().filter((id) => id !== entry.id);
     }
   }
+}
+
+// The closed page may have numbered a message without writing it.
+function wasStored(message: Message): Promise<boolean> {
+  return message.until('stored').then(
+    () => true,
+    () => message.failure?.code !== 'CANCELLED',
+  );
 }
 
 // Rejects if a file is lost, or if it may reveal a location and the user declines to send it.

@@ -116,7 +116,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   #repliedUser = 0n;
   #expires: Date | undefined;
   outboxSeq: number | undefined; // internal
-  storing: Promise<void> | undefined; // internal: settles when a message from this run has been written to the store
+  storing: Promise<void> | undefined; // internal: settles when a new message has been written to the store
   #deletion: Message | undefined; // queued before this message was accepted
   #isAwaited = false;
 

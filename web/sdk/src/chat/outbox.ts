@@ -2,7 +2,7 @@
 import { toHex } from '../base/bytes.js';
 import type { Conversation } from './conversation.js';
 import type { ConversationHost, Draft } from './conversation_host.js';
-import { asError, type ChasquiError } from '../base/error.js';
+import { asError, ChasquiError } from '../base/error.js';
 import type { Message } from './message.js';
 import type { Place, Sent } from '../device/news.js';
 import { keyOf } from '../device/outgoing.js';
@@ -50,31 +50,40 @@ export class Outbox {
     const { generation } = this.#host.restores;
     const key = toHex(this.#host.random(16));
     this.#unqueued.set(key, message);
-    this.#unstored.set(key, message);
     this.#onChanged();
     const prepared = Promise.resolve(draft.amends ? undefined : this.#turns.get(conversation)).then(prepareFiles);
-    const storing = prepared
-      .then((files) => this.#host.ask('send', { ...draft, files, conversation: conversation.id, key, generation }))
-      .finally(() => this.#unstored.delete(key))
-      .then(async (place) => {
-        if (place.outboxSeq === draft.amends && this.#unqueued.delete(key)) this.#settle(message, '');
-        // A tab that has closed since then queued the message. It is either still in the outbox or has been sent.
-        if (this.#unqueued.has(key)) await this.#host.refresh();
-        if (this.#unqueued.delete(key)) this.#settle(message, keyOf(place));
-      })
-      .catch((error: unknown) => {
-        this.#unqueued.delete(key);
-        this.remove({ conversation: conversation.id, outboxSeq: message.outboxSeq ?? 0 });
-        this.#observer.onFailed(message, asError(error));
-        throw error;
-      });
+    const request = prepared.then((files) =>
+      this.#host.ask('send', { ...draft, files, conversation: conversation.id, key, generation }),
+    );
+    const storing = this.#trackStoring(message, key, request, draft.amends);
     if (!draft.amends)
       this.#turns.set(
         conversation,
         Promise.allSettled([prepared]).then(() => undefined),
       );
-    this.#storing.add((message.storing = storing));
+    this.#storing.add(storing);
     void Promise.allSettled([storing]).then(() => this.#storing.delete(storing));
+  }
+  // `request` resolves once the message is on disk. After a takeover, it is repeated and the new device answers.
+  #trackStoring(message: Message, key: string, request: Promise<Place | undefined>, amends?: number): Promise<void> {
+    this.#unstored.set(key, message);
+    message.storing = request
+      .finally(() => this.#unstored.delete(key))
+      .then(async (place) => {
+        if (amends && place?.outboxSeq === amends && this.#unqueued.delete(key)) this.#settle(message, '');
+        // A tab that has closed since then queued the message. If it was stored, it is in the outbox or has been sent.
+        if (this.#unqueued.has(key)) await this.#host.refresh();
+        if (!this.#unqueued.delete(key)) return;
+        if (!place) throw new ChasquiError('CANCELLED', 'another tab was closed before it had stored this message');
+        this.#settle(message, keyOf(place));
+      })
+      .catch((error: unknown) => {
+        this.#unqueued.delete(key);
+        this.remove({ conversation: message.conversation.id, outboxSeq: message.outboxSeq ?? 0 });
+        this.#observer.onFailed(message, asError(error));
+        throw error;
+      });
+    return message.storing;
   }
 
   // Records that the device has queued `sent`. Returns a new Message if it comes from another tab or an earlier run.
@@ -82,6 +91,11 @@ export class Outbox {
     if (this.get(sent)) return undefined;
     const message = this.#unqueued.get(sent.key) ?? conversation.left(sent);
     this.#queued.set(keyOf(sent), message);
+    if (sent.isUnstored && !this.#unstored.has(sent.key)) {
+      // The request fails if the account has ended or an older tab has taken over. Neither shows that the write failed.
+      const request = this.#host.ask('storedPlace', sent.key).catch(() => sent);
+      this.#trackStoring(message, sent.key, request).catch(() => undefined); // The observer gets the error.
+    }
     if (sent.amends) this.get({ ...sent, outboxSeq: sent.amends })?.onAmendment(message);
     this.#onChanged();
     if (!this.#unqueued.delete(sent.key)) return message;
@@ -92,7 +106,7 @@ export class Outbox {
   }
   // Call it as soon as another device has taken over. Returns the messages that the previous one may have sent.
   onMoved(): Set<Message> {
-    // The previous device may never have stored these. The new one is asked to, and may number them differently.
+    // The previous device may never have stored these, and the new one may then give their numbers to other messages.
     const places = new Map([...this.#queued].map(([place, message]) => [message, place]));
     for (const [key, message] of this.#unstored) {
       if (!this.#queued.delete(places.get(message) ?? '') && !this.#unqueued.delete(key)) continue;

@@ -499,6 +499,9 @@ export class Device implements Operations, Holder {
   send(message: Parameters<Operations['send']>[0]): Promise<Place> {
     return this.#ended ? Promise.reject(this.#ended) : this.#outgoing.send(message);
   }
+  storedPlace(key: string): Promise<Place | undefined> {
+    return this.#outgoing.storedPlace(key);
+  }
   giveUp(place: Place): Promise<boolean> {
     return Promise.resolve(this.#outgoing.giveUp(place));
   }

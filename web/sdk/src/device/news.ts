@@ -32,6 +32,7 @@ export interface Place {
 export interface Sent extends Place {
   key: string; // whoever sent it drew it
   amends?: number; // the outboxSeq of the unsent message that it edits or deletes
+  isUnstored?: boolean; // It has a number, but is not on disk yet, so it is lost if the device's tab closes now.
   payload: Uint8Array;
 }
 
@@ -324,6 +325,8 @@ export interface Operations {
     amends?: number; // The payload edits or deletes this unsent message. A local change returns that message's place.
     generation?: number;
   }): Promise<Place>;
+  // Returns the place of a recent message once it is on disk, or nothing if this device has no record of the key.
+  storedPlace(key: string): Promise<Place | undefined>;
   giveUp(message: Place): Promise<boolean>;
   shown(upTo: Position): Promise<void>;
   notShown(): Promise<{ conversation: string; event: Event }[]>;

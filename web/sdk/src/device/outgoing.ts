@@ -116,6 +116,13 @@ export class Outgoing {
     if (!isUrgent) this.#turn = sent;
     const place = await sent;
     await this.#owner.transport.persisted();
+    const queued = this.#sending.get(keyOf(place));
+    if (queued) queued.isUnstored = false;
+    return place;
+  }
+  async storedPlace(key: string): Promise<Place | undefined> {
+    const place = this.#said.get(key);
+    await this.#owner.transport.persisted();
     return place;
   }
   async #sendNow(message: Message): Promise<Place> {
@@ -152,7 +159,7 @@ export class Outgoing {
       this.#owner.tell({ kind: 'replaced', ...place, payload: queued });
       return place;
     }
-    const sent = { ...place, key, payload: queued, amends };
+    const sent = { ...place, key, payload: queued, amends, isUnstored: true };
     this.#add({ ...sent, references });
     this.#remember(key, place);
     this.#owner.tell({ kind: 'sent', ...sent });
