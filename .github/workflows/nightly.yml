@@ -23,7 +23,7 @@ jobs:
           - released
           - corruption restores backup_growth backup_bucket
           - firefox lemonldap random_page chaos properties slow_tests
-          - seeds
+          - seeds growth
           - pairs races
           - lint fuzz
           - package

@@ -34,8 +34,8 @@ constexpr Duration cut_before_transfer = seconds(3);
 // With few links: who misses a node says so each 5 s, and may take as long and a dial to find one that has come back.
 constexpr Duration missed_for = seconds(12);
 constexpr Duration reachable_before_missed = seconds(8);
-constexpr std::size_t knocks_without_majority = 64;  // each second; else one
-constexpr std::size_t relays_tried_max = 8;          // each second
+constexpr std::size_t urgent_knocks = 64;    // each second; else one
+constexpr std::size_t relays_tried_max = 8;  // each second
 // design_reference.md, Leaders: what a leader's disk keeps waiting, all who send to its shards wait for.
 constexpr Duration disk_slow_after = seconds(2);
 constexpr Duration disk_slow_rest = seconds(10);  // and it leads again when it has been quick for so long
@@ -154,7 +154,9 @@ void Leadership::knock(Now now) {
     peers_.knock(node);
     if (!neighbours_.is_large()) neighbours_.unreachable(now, node);  // of one that never was there nothing may be said
   }
-  for (const NodeId node : neighbours_.next_missed(neighbours_.misses_no_majority() ? 1 : knocks_without_majority)) {
+  // The map's leader gives no replica to a missed node, and takes its replicas away if it stays missed.
+  const bool is_urgent = !neighbours_.misses_no_majority() || shards_.led(placement_.shard_of_map()) != nullptr;
+  for (const NodeId node : neighbours_.next_missed(is_urgent ? urgent_knocks : 1)) {
     if (!neighbours_.contains(node)) peers_.knock(node);
   }
   const auto is_missed = [this](NodeId node) { return neighbours_.is_missed(node); };
@@ -167,9 +169,9 @@ void Leadership::knock(Now now) {
 void Leadership::try_distant_nodes(Now now) {
   std::size_t tried = 0;
   for (const auto& [node, since] : reachable_) {  // Only a frame shows whether an idle link still works.
-    if (!neighbours_.is_near(node) && tried++ < knocks_without_majority) peers_.knock(node);
+    if (!neighbours_.is_near(node) && tried++ < urgent_knocks) peers_.knock(node);
   }
-  if (neighbours_.missed() >= knocks_without_majority) return;
+  if (neighbours_.missed() >= urgent_knocks) return;
   const std::vector<NodeId>& members = placement_.members();
   for (std::size_t i = 0; i < relays_tried_max; ++i) {
     const NodeId node =
