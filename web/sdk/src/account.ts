@@ -123,6 +123,7 @@ export class Account extends Emitter<AccountEvents> {
     onChanged: () => this.#actions.onPendingChanged(),
     find: (id) => this.refusals.find((one) => one.id === id)?.error,
     onFailed: (message, why) => this.#onFailed(message, why),
+    onReplaced: (message) => void this.emit('update', message),
   });
   readonly #inbox: Inbox = new Inbox(this, {
     has: (name, options) => this.hasListener(name, options),
@@ -833,13 +834,8 @@ export class Account extends Emitter<AccountEvents> {
         if (message && !message.isRemark) void this.emit('sent', message);
         return;
       }
-      case 'replaced': {
-        const message = this.#outbox.get(news);
-        message?.adopt(news.payload);
-        message?.changed();
-        if (message) void this.emit('update', message);
-        return;
-      }
+      case 'replaced':
+        return this.#outbox.onReplaced(news);
       case 'accepted': {
         const message = this.#outbox.remove(news);
         if (!message) return;

@@ -8,7 +8,7 @@ import type { Conversation } from '../src/chat/conversation.js';
 import type { ConversationHost, Draft } from '../src/chat/conversation_host.js';
 import type { Message } from '../src/chat/message.js';
 import { Outbox } from '../src/chat/outbox.js';
-import type { Place } from '../src/device/news.js';
+import type { Place, Sent } from '../src/device/news.js';
 
 const nothing = (): undefined => undefined;
 const conversation = { id: 'chat', left: () => assert.fail('the message is duplicated') } as unknown as Conversation;
@@ -16,7 +16,9 @@ const conversation = { id: 'chat', left: () => assert.fail('the message is dupli
 // Writes one message. The test plays the device: it reports the message as queued, and answers the request.
 async function writeMessage() {
   const reached: string[] = [];
-  const message = { conversation, adopt: nothing, changed: nothing, reach: (state: string) => reached.push(state) };
+  const shown = { payload: '', updates: 0 };
+  const adopt = (payload: Uint8Array): void => void (shown.payload = Buffer.from(payload).toString());
+  const message = { conversation, adopt, changed: nothing, reach: (state: string) => reached.push(state) };
   let key = '';
   let answer: (place: Place) => void = nothing;
   const ask = (_: string, args: { key: string }): Promise<Place> => {
@@ -24,15 +26,18 @@ async function writeMessage() {
     return new Promise((resolve) => (answer = resolve));
   };
   const host = { restores: {}, random: randomBytes, refresh: nothing, ask } as unknown as ConversationHost;
-  const outbox = new Outbox(host, { onChanged: nothing, find: nothing, onFailed: nothing });
+  const onReplaced = (): void => void shown.updates++;
+  const outbox = new Outbox(host, { onChanged: nothing, find: nothing, onFailed: nothing, onReplaced });
   outbox.write(message as unknown as Message, { prepareFiles: () => [] } as unknown as Draft);
   await tick();
   const place = (outboxSeq: number): Place => ({ conversation: conversation.id, outboxSeq });
+  const sent = (seq: number, text = ''): Sent => ({ ...place(seq), key, payload: Buffer.from(text), amends: 0 });
   return {
     outbox,
     reached,
-    queueAt: (seq: number) =>
-      outbox.onQueued(conversation, { ...place(seq), key, payload: new Uint8Array(), amends: 0 }),
+    shown,
+    sent,
+    queueAt: (seq: number) => outbox.onQueued(conversation, sent(seq)),
     answerWith: (seq: number) => tick(answer(place(seq))),
   };
 }
@@ -61,4 +66,14 @@ test('a_message_that_the_previous_tab_did_not_store_is_queued_again', async () =
   queueAt(2);
   await answerWith(2);
   assert.deepEqual([reached, outbox.messages.map(({ outboxSeq }) => outboxSeq)], [[], [2]]);
+});
+
+test('an_edit_that_the_previous_tab_did_not_store_is_no_longer_shown', async () => {
+  const { outbox, reached, shown, sent, queueAt, answerWith } = await writeMessage();
+  queueAt(1);
+  await answerWith(1);
+  outbox.onReplaced(sent(1, 'edited'));
+  assert.deepEqual(shown, { payload: 'edited', updates: 1 });
+  outbox.settleSent(outbox.onMoved(), [sent(1, 'original')]);
+  assert.deepEqual([shown, reached], [{ payload: 'original', updates: 2 }, []]);
 });

@@ -142,11 +142,11 @@ class Outbox {
 
   async #resume(owner: string, sending: Message[]): Promise<void> {
     // A takeover can clear a message's number during the awaits below.
-    const numbered = new Map(sending.map((one) => [`${one.conversation.id}/${String(one.outboxSeq)}`, one]));
+    const numbered = new Map(sending.map((one) => [placeOf(one.conversation, one.outboxSeq), one]));
     for (const entry of allEntries()) {
       if (entry.owner !== owner || entry.failure !== undefined) continue;
       const conversation = await this.#account.conversation(entry.conversation);
-      const place = `${conversation.id}/${String(entry.outboxSeq)}`;
+      const place = placeOf(conversation, entry.outboxSeq);
       const message = entry.outboxSeq === undefined ? undefined : numbered.get(place);
       // A page that closed right after the response has left only the SDK's refusal, whose ID is the message's place.
       const refusal = this.#account.refusals.find(({ id }) => id === place);
@@ -244,6 +244,10 @@ class Outbox {
       inTimeline.value = inTimeline.peek().filter((id) => id !== entry.id);
     }
   }
+}
+
+function placeOf(conversation: Conversation, outboxSeq: number | undefined): string {
+  return `${conversation.id}/${String(outboxSeq)}`;
 }
 
 // The closed page may have numbered a message without writing it.

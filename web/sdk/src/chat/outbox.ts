@@ -14,6 +14,7 @@ interface Observer {
   // Returns the error of the stored refusal with this ID, if there is one.
   find(id: string): ChasquiError | undefined;
   onFailed(message: Message, why: ChasquiError): void;
+  onReplaced(message: Message): void; // Its content may have changed.
 }
 
 export class Outbox {
@@ -104,6 +105,14 @@ export class Outbox {
     message.changed();
     return undefined;
   }
+  // Shows the content that the device will send for a queued message.
+  onReplaced(queued: Place & Pick<Sent, 'payload'>): void {
+    const message = this.get(queued);
+    if (!message) return;
+    message.adopt(queued.payload);
+    message.changed();
+    this.#observer.onReplaced(message);
+  }
   // Call it as soon as another device has taken over. Returns the messages that the previous one may have sent.
   onMoved(): Set<Message> {
     // The previous device may never have stored these, and the new one may then give their numbers to other messages.
@@ -116,12 +125,17 @@ export class Outbox {
     return new Set(this.#queued.values());
   }
   // `stillQueued` can omit a message that was written after the takeover, so it only speaks for the inherited ones.
-  settleSent(inherited: Set<Message>, stillQueued: Place[]): void {
-    const keys = new Set(stillQueued.map(keyOf));
+  settleSent(inherited: Set<Message>, stillQueued: Sent[]): void {
+    const stored = new Map(stillQueued.map((sent) => [keyOf(sent), sent]));
     for (const [key, message] of this.#queued) {
-      if (keys.has(key) || !inherited.has(message)) continue;
-      this.#queued.delete(key);
-      this.#settle(message, key);
+      if (!inherited.has(message)) continue;
+      const sent = stored.get(key);
+      if (sent) {
+        this.onReplaced(sent); // The previous device may have announced an edit without storing it.
+      } else {
+        this.#queued.delete(key);
+        this.#settle(message, key);
+      }
     }
   }
   // Another tab has received the response to this message.
