@@ -51,18 +51,18 @@ TEST(CellChanges, a_second_node_never_gets_the_only_replica_of_a_new_cell) {
   EXPECT_EQ(cluster.placement().replicas_of(first_shard_of(CellId(2), cluster.shards)).size(), 3U);
 }
 
-// The largest plan of docs/operating/capacity.md: 900 processes of 64 core nodes, and 625 cells.
+// The largest plan of docs/operating/capacity.md: 1,200 processes of 64 core nodes, and 625 cells.
 TEST(CellChanges, the_map_has_room_for_two_billion_users_but_never_outgrows_a_frame) {
   TestMap cluster(3, 64);
   cluster.map.set_version(1'000'000);
   ASSERT_TRUE(add(cluster, 1, 64).ok());
   state::ShardPlace place = *cluster.map.places().rbegin();
   place.set_shard(40'000);
-  const std::uint64_t node = node_of(ProcessId(900), 63).value();
+  const std::uint64_t node = node_of(ProcessId(1'200), 63).value();
   for (state::PlacedReplica& replica : *place.mutable_replicas()) replica.set_node(node);
   std::ranges::fill(*place.mutable_founders(), node);
   constexpr std::size_t process_bytes = 64 * 3 + 150;
-  EXPECT_LT(625 * 64 * (place.ByteSizeLong() + 2) + 900 * process_bytes, growing_map_bytes_max);
+  EXPECT_LT(625 * 64 * (place.ByteSizeLong() + 2) + 1'200 * process_bytes, growing_map_bytes_max);
   EXPECT_LT(growing_map_bytes_max + processes_max * process_bytes, bounds::peer_frame_bytes_max);
 
   cluster.map.mutable_processes(0)->set_address(std::string(growing_map_bytes_max, 'a'));
