@@ -79,8 +79,15 @@ def expect_smooth_install(site, users):
 def large_install(deploy, megabytes: int = 100):
     """The shard has more tables than level 0 may hold. From 1,000 MB on, the storage settings are the defaults."""
     with deploy(3) as site:
-        site.disk_bytes_max = 0 if megabytes >= 1_000 else site.disk_bytes_max
-        expect_smooth_install(site, leave_node_3_behind(site, megabytes))
+        if megabytes >= 1_000:
+            site.disk_bytes_max = 0
+        else:
+            # The leader's log in memory follows the snapshot in one burst. It is normally a quarter of a write buffer at most.
+            site.limits["log_tails_bytes_max"] = MB // 4
+        users = leave_node_3_behind(site, megabytes)
+        # So short a log can begin after the previous leader's snapshot, and a new leader would then send a second one.
+        wait_for("the shard's preferred node leads", lambda: site.admin(1, "stats")["shards_led"], 90)
+        expect_smooth_install(site, users)
 
 
 @scenario
