@@ -35,7 +35,6 @@ void Node::Impl::check_invariants(std::span<const ShardId> concerned) const {
   peers_.check_invariants(config_.node);
   clock_.check_invariants(now_);
   repair_.check_invariants();
-  tunnels_.check_invariants();
   for (const ShardId id : concerned) {
     const Shard& shard = shards_.at(id);
     const bool is_timed = shard.timer == MonoTime::never() || timers_.contains({shard.timer, id});
@@ -54,7 +53,7 @@ void Node::Impl::check_invariants(std::span<const ShardId> concerned) const {
   router_.check_invariants();
   replay_.check_invariants(shards_);
   neighbours_.check_invariants();
-  tunnels_.check_links();
+  tunnels_.check_invariants();
   holdings_.check_invariants();
   map_changes_.check_invariants();
   leadership_.check_invariants();

@@ -333,9 +333,6 @@ void Tunnels::check_invariants() const {
     CHASQUI_ASSERT(tunnel.path.size() >= 2 && tunnel.path.size() <= relays_max + 1 && tunnel.path.back() == node,
                    "a tunnel passes through a few other nodes");
   }
-}
-
-void Tunnels::check_links() const {
   for (const NodeId node : refused_) CHASQUI_ASSERT(!links_.contains(node), "a link ends a refusal");
   for (const auto& [node, link] : links_) {
     CHASQUI_ASSERT(owner_.is_peer(node) && !neighbours_.is_missed(node), "a link leads to a member that is not missed");

@@ -73,7 +73,6 @@ class Tunnels {
   [[nodiscard]] std::size_t count_open() const;
   [[nodiscard]] static bool may_carry(std::string_view frame);
   void check_invariants() const;
-  void check_links() const;  // These invariants take time in proportion to the links.
 
  private:
   using Path = std::vector<NodeId>;  // from the first relay to the other end
