@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/digest.h"
+#include "core/meta/neighbours.h"
 #include "proto/peer.pb.h"
 
 namespace chasqui::testing {
@@ -220,6 +221,11 @@ std::size_t Nodes::leader_of(ShardId shard) const {
     if (runs(i) && machines_[i - 1].leads.contains(shard)) return i;
   }
   return 0;
+}
+
+bool Nodes::are_neighbours(std::size_t a, std::size_t b) const {
+  const meta::Placement placement({}, config_.members, config_.shards);
+  return std::ranges::binary_search(meta::neighbours_of(NodeId(a), placement), NodeId(b));
 }
 
 void Nodes::kill(std::size_t node, bool noticed) {

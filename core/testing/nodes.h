@@ -105,6 +105,7 @@ class Nodes {
   // Which running node leads the shard; 0: none.
   [[nodiscard]] std::size_t leader_of(ShardId shard) const;
   [[nodiscard]] ShardCount shards() const { return config_.shards; }
+  [[nodiscard]] bool are_neighbours(std::size_t a, std::size_t b) const;  // in the initial placement
 
   [[nodiscard]] std::size_t count_notes(std::size_t node, NoteKind kind) const {
     const auto found = notes_.find({node, kind});

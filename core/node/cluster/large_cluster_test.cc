@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "core/meta/neighbours.h"
 #include "core/testing/town.h"
 #include "proto/peer.pb.h"
 #include "proto/state.pb.h"
@@ -27,22 +26,17 @@ struct City {
   ConversationId both = ConversationId::direct(ana.user, beto.user);
   ShardId of_both = shard_of(both, world.shards());
 
-  [[nodiscard]] bool are_neighbours(std::size_t a, std::size_t b) const {
-    std::vector<Member> members;
-    for (std::size_t node = 1; node <= node_count; ++node) members.push_back({NodeId(node), node});
-    return std::ranges::binary_search(meta::neighbours_of(NodeId(a), meta::Placement({}, members, world.shards())),
-                                      NodeId(b));
-  }
   [[nodiscard]] std::size_t far_from(std::size_t node) const {
     std::size_t other = node_count;
-    while (other == node || are_neighbours(node, other)) --other;
+    while (other == node || world.are_neighbours(node, other)) --other;
     return other;
   }
   std::size_t frames_between_far_nodes() {
     world.frames_sent.clear();
     world.run_for(seconds(6));
     std::size_t frames = 0;
-    for (const auto& [ends, count] : world.frames_sent) frames += are_neighbours(ends.first, ends.second) ? 0 : count;
+    for (const auto& [ends, count] : world.frames_sent)
+      frames += world.are_neighbours(ends.first, ends.second) ? 0 : count;
     return frames;
   }
   std::size_t leader_known_at(std::size_t node) { return world.node(node).standing(of_both).leader.value(); }

@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/meta/neighbours.h"
 #include "core/testing/nodes.h"
 
 namespace chasqui::missed_nodes_test {
@@ -20,12 +19,9 @@ class MissedNodes : public ::testing::Test {
 
   // Lets the node miss some distant nodes, and returns how many of them it contacts within two seconds.
   std::size_t retried_by(std::size_t node) {
-    std::vector<Member> members;
-    for (std::size_t member = 1; member <= node_count; ++member) members.push_back({NodeId(member), member});
-    const std::vector<NodeId> near = meta::neighbours_of(NodeId(node), meta::Placement({}, members, world_.shards()));
     std::vector<std::size_t> missed;
     for (std::size_t other = 1; other <= node_count && missed.size() < missed_count; ++other) {
-      if (other != node && !std::ranges::binary_search(near, NodeId(other))) missed.push_back(other);
+      if (other != node && !world_.are_neighbours(node, other)) missed.push_back(other);
     }
     EXPECT_EQ(missed.size(), missed_count);
     for (const std::size_t other : missed) world_.input(node, PeerUnreachable{NodeId(other), false});
