@@ -201,6 +201,7 @@ test('screens', async () => {
   for (const message of [scene.choir.send('', { files }), scene.choir.send('See you at eight')])
     await (await message.until('accepted')).react('❤️');
   await page.evaluate(() => localStorage.setItem('chasqui data saver', 'true'));
+  await page.reload(); // The running page has not read the setting, and would cache the photo.
   await scene.choir
     .send('', { files: [{ name: 'large.jpg', type: 'image/jpeg', data: detailedPhoto(1) }] })
     .until('accepted');
