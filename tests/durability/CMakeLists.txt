@@ -5,7 +5,7 @@ if(NOT wanted)
 endif()
 chasqui_needs(chasquid chasqui shifted_clock)
 
-chasqui_scenarios(durability LABELS release durability TIMEOUT 400)
+chasqui_scenarios(durability LABELS release durability TIMEOUT 400 PROPERTIES SKIP_RETURN_CODE 77)  # without MinIO
 add_test(NAME durability.corruption
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/corruption.py ${CMAKE_BINARY_DIR}/bin --seeds 1..8 --jobs 2)
 set_tests_properties(durability.corruption PROPERTIES LABELS "release;durability" TIMEOUT 400)

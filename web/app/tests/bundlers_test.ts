@@ -12,6 +12,12 @@ import { Server } from '../../sdk/tests/server.js';
 import { exampleOf } from './manual.js';
 import { laptop, openBrowser, Visitor } from './people.js';
 
+const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+if (!(major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19))) {
+  console.log(`skipped: Vite needs Node.js 20.19, or 22.12 or later, but this is ${process.version}`);
+  process.exit(77);
+}
+
 const packages = ['react@19.3.1', 'react-dom@19.3.1', 'vite@8.4.6', 'next@16.5.3'];
 const port = String(await freePort());
 const siteUrl = `http://127.0.0.1:${port}`;
