@@ -44,7 +44,8 @@ test('the_example_passes_the_type_checker_and_the_linter', () => {
   run(resolve('../node_modules/.bin/eslint'), '--max-warnings', '0', '*.ts', '*.tsx');
 });
 
-test('metro_bundles_the_example_and_the_current_hermes_compiles_it', () => {
+const skip = parseInt(process.versions.node, 10) < 20 && `Metro needs Node.js 20, but this is ${process.version}`;
+test('metro_bundles_the_example_and_the_current_hermes_compiles_it', { skip }, () => {
   run('node_modules/.bin/expo', 'export', '--platform', 'android', '--source-maps', '--max-workers', '1');
   const folder = join(project, 'dist/_expo/static/js/android');
   const [bytecode = '', map = ''] = readdirSync(folder).sort();
