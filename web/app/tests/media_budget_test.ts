@@ -46,6 +46,8 @@ const image = (name: string): Locator =>
 const showsWidth = (name: string, pixels: number): Promise<boolean> => until(() => hasWidth(image(name), pixels));
 const downloads = (id: string | undefined): number =>
   proxy.seen('GET').filter(({ url }) => url.includes(id ?? '')).length;
+// The application and its databases take several MB, and how many depends on Chromium's version.
+const usedBytes = (): Promise<number> => page.evaluate(async () => (await navigator.storage.estimate()).usage ?? 0);
 
 function receive(name: string, details: Partial<FileDetails> = {}): Promise<Message> {
   const file = { name, type: 'image/jpeg', data: large, width: 2_000, height: 1_500, ...details };
@@ -257,7 +259,7 @@ test('photos_that_are_on_the_screen_make_room_for_a_draft_and_for_messages', asy
     await showsWidth(name, 2_000);
     await page.reload(); // Now the photo comes from the cache.
     await showsWidth(name, 2_000);
-    await limitQuota(page, 7e6);
+    await limitQuota(page, (await usedBytes()) - 3.5e6); // Everything but the photo fits.
   };
   await fillQuota('first.jpg');
   await scene.attach('room.txt', 'a draft that needs room');
@@ -276,7 +278,7 @@ test('photos_that_are_on_the_screen_make_room_for_a_draft_and_for_messages', asy
 });
 
 test('a_file_that_exceeds_the_storage_names_that_cause', async () => {
-  await limitQuota(page, 6e6);
+  await limitQuota(page, (await usedBytes()) + 2e6);
   await page.reload();
   await page.waitForTimeout(31_000); // Chromium remembers the free space for that long.
   // Playwright copies a buffer into the page as text, which takes too long on a busy machine.
