@@ -116,7 +116,7 @@ def wrong_data_of_a_rolled_back_majority(site):
     roll_back(site, 2, 3)
     start_and_await_hold(site, 2, 3)
     wait_for_warning(site, "has entries that this server lacks. Its data directory is an old copy", 2, 3)
-    assert site.admin(2, "cluster")["without_leader"] == 0
+    wait_for("all shards have a leader", lambda: site.admin(2, "cluster")["without_leader"] == 0)
     assert "nothing was queued" in site.cli("carla", "--timeout", 12, "send", site.group, "refused", node=3, code=3).stderr
     assert "new backup.destination" in site.cluster(3, "accept-data-loss").stdout
     site.wait_until_ready(2, 3)
