@@ -277,6 +277,28 @@ test('photos_that_are_on_the_screen_make_room_for_a_draft_and_for_messages', asy
   await sendDraft('room.txt');
 });
 
+test('a_write_is_repeated_when_another_one_has_already_made_room', async () => {
+  // The next writes of the journal and of a draft fail, and then find nothing left to erase.
+  await page.evaluate(async () => {
+    await caches.delete('pictures');
+    const failOnce = (prototype: object, storeName?: string): void => {
+      const put = Reflect.get(prototype, 'put') as (...values: unknown[]) => unknown;
+      Reflect.set(prototype, 'put', function (this: { name?: string }, ...values: unknown[]) {
+        if (this.name !== storeName) return put.apply(this, values);
+        Reflect.set(prototype, 'put', put);
+        throw new DOMException('', 'QuotaExceededError');
+      });
+    };
+    failOnce(IDBObjectStore.prototype, 'journal');
+    failOnce(Cache.prototype);
+  });
+  await scene.attach('late.txt', 'a draft that came second');
+  await until(() => scene.stores('a draft that came second'));
+  await sendDraft('late.txt');
+  await scene.direct.send('still here').until('delivered');
+  await scene.bubble('still here').waitFor();
+});
+
 test('a_file_that_exceeds_the_storage_names_that_cause', async () => {
   await limitQuota(page, (await usedBytes()) + 2e6);
   await page.reload();

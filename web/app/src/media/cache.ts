@@ -82,14 +82,15 @@ export async function freeSpace(): Promise<boolean> {
   return trimTo(bytes < halvedBytesMin ? -1 : bytes / 2);
 }
 
-// Repeats `write` for as long as it fails for lack of space that the cache can give up.
+// Repeats `write` for as long as it fails for lack of space that the cache can give up. The last attempt follows an
+// empty cache, because another write or tab may have emptied it since the failure.
 export async function withRoom(write: () => Promise<void>): Promise<void> {
-  for (;;) {
+  for (let isLast = false; ; isLast = !(await freeSpace())) {
     try {
       return await write();
     } catch (error) {
       const isFull = error instanceof DOMException && error.name === 'QuotaExceededError';
-      if (!isFull || !(await freeSpace())) throw error;
+      if (!isFull || isLast) throw error;
     }
   }
 }

@@ -34,7 +34,7 @@ export interface StoreOptions {
   historyBytesMax?: number;
   /**
    * In a browser, this is called when a write fails because the site's storage is full. Delete what your page can
-   * download again, and resolve to true to have the write repeated. Otherwise, a failed write can end the account.
+   * download again, and resolve to false once nothing is left. If the write then fails again, it can end the account.
    */
   freeSpace?: () => Promise<boolean>;
 }

@@ -49,15 +49,18 @@ export class Database {
     body: (transaction: IDBTransaction) => Promise<Value>,
     retriesMax = retryDelaysMs.length,
   ): Promise<Value> {
-    for (let retries = 0, evictions = 0; ;) {
+    for (let retries = 0, evictionsLeft = evictionsMax; ;) {
       if (this.#closed) throw this.#closed;
       const connection = (this.#connection ??= this.#connect());
       try {
         return await commit((await connection).transaction(stores, mode, { durability: 'strict' }), body);
       } catch (thrown) {
         const error = asError(thrown);
-        const mayFreeSpace = error.code === 'RESOURCE_EXHAUSTED' && evictions++ < evictionsMax;
-        if (mayFreeSpace && (await this.#freeSpace?.().catch(() => false))) continue;
+        if (error.code === 'RESOURCE_EXHAUSTED' && this.#freeSpace && evictionsLeft > 0) {
+          // If nothing was left to delete, another write may just have made room, so there is one more attempt.
+          evictionsLeft = (await this.#freeSpace().catch(() => false)) ? evictionsLeft - 1 : 0;
+          continue;
+        }
         if (error.code !== 'INTERNAL') throw error;
         if (this.#connection === connection) this.#disconnect();
         if (retries === retriesMax) {
