@@ -253,6 +253,9 @@ test('the_cache_keeps_to_a_fifth_of_the_quota', async () => {
 });
 
 test('photos_that_are_on_the_screen_make_room_for_a_draft_and_for_messages', async () => {
+  // Unlike cachedSizes(), this opens no entry. Chromium keeps counting one that is erased while it is being read.
+  const isCacheEmpty = (): Promise<boolean> =>
+    page.evaluate(async () => (await (await caches.open('pictures')).keys()).length === 0);
   const fillQuota = async (name: string): Promise<void> => {
     await limitQuota(page, 1e9);
     await receive(name, { data: Buffer.concat([large, Buffer.alloc(7e6)]) });
@@ -263,11 +266,11 @@ test('photos_that_are_on_the_screen_make_room_for_a_draft_and_for_messages', asy
   };
   await fillQuota('first.jpg');
   await scene.attach('room.txt', 'a draft that needs room');
-  await until(async () => (await cachedSizes(page)).length === 0);
+  await until(isCacheEmpty);
   await until(() => scene.stores('a draft that needs room'));
   await fillQuota('second.jpg');
   // Chromium notices the new quota only after a while.
-  for (let i = 0; (await cachedSizes(page)).length > 0; i++) {
+  for (let i = 0; !(await isCacheEmpty()); i++) {
     assert.ok(i < 60, 'the quota was never reached');
     await scene.direct.send(`line ${String(i)}`).until('delivered');
     await scene.bubble(`line ${String(i)}`).waitFor();
