@@ -8,6 +8,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdio>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -81,8 +82,8 @@ class LinkShower {
     ::randombytes_buf(secret_.data(), secret_.size());
     session_.channel().listen([this](const json::object& reply) { on_reply(reply); },
                               [this](const absl::Status& why) { session_.finish(why); });
-    signals_.async_wait([this](boost::system::error_code error, int) {
-      if (error) return;
+    signals_.async_wait([this, alive = std::weak_ptr<int>(alive_)](boost::system::error_code error, int) {
+      if (error || alive.expired()) return;
       if (step_ == Step::Add) return session_.finish(absl::CancelledError("interrupted before a login link was shown"));
       if (step_ == Step::Watch) begin(Step::Revoke);
     });
@@ -119,8 +120,8 @@ class LinkShower {
 
   void repeat_soon() {
     pause_.expires_after(std::chrono::seconds(1));
-    pause_.async_wait([this, id = id_](boost::system::error_code error) {
-      if (error || id != id_) return;
+    pause_.async_wait([this, id = id_, alive = std::weak_ptr<int>(alive_)](boost::system::error_code error) {
+      if (error || alive.expired() || id != id_) return;
       begin(step_ == Step::Watch && std::chrono::steady_clock::now() >= until_ ? Step::Revoke : step_);
     });
   }
@@ -177,6 +178,7 @@ class LinkShower {
   std::string secret_ = std::string(bounds::secret_bytes, '\0');
   boost::asio::steady_timer pause_{session_.io()};
   boost::asio::signal_set signals_{session_.io(), SIGINT, SIGTERM, SIGHUP};  // a closed terminal ends the link too
+  std::shared_ptr<int> alive_ = std::make_shared<int>();                     // The event loop outlives this object.
   Step step_ = Step::Add;
   std::uint64_t id_ = 0;  // of the latest request
   client::DeviceAdded link_;

@@ -258,8 +258,8 @@ class Sender {
   // The server lets a device send so many messages a second: a long pipe is slow then, which looks like a fault.
   void watch_pace() {
     pace_timer_.expires_after(std::chrono::seconds(1));
-    pace_timer_.async_wait([this](boost::system::error_code error) {
-      if (error) return;
+    pace_timer_.async_wait([this, alive = std::weak_ptr<int>(alive_)](boost::system::error_code error) {
+      if (error || alive.expired()) return;
       const std::string said =
           pace_.look(sent_ + refused_.size(), unanswered_.size() + lines_.waiting_lines(), at_end_);
       if (!said.empty()) std::fprintf(stderr, "chasqui: %s\n", said.c_str());
@@ -307,6 +307,7 @@ class Sender {
   std::vector<std::uint64_t> refused_;  // lines
   SendPace pace_;
   int worst_ = exit_done;
+  std::shared_ptr<int> alive_ = std::make_shared<int>();  // The event loop outlives this object.
 };
 
 }  // namespace

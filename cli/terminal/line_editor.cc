@@ -123,8 +123,8 @@ class Editor final : public LineEditor {
     }
     if (!keys_.is_unfinished()) return;
     unfinished_.expires_after(key_patience);
-    unfinished_.async_wait([this](boost::system::error_code error) {
-      if (error) return;
+    unfinished_.async_wait([this, alive = std::weak_ptr<int>(alive_)](boost::system::error_code error) {
+      if (error || alive.expired()) return;
       keys_.give_up();
     });
   }
@@ -208,6 +208,7 @@ class Editor final : public LineEditor {
   bool shown_ = true;
   bool between_lines_ = false;
   boost::asio::steady_timer unfinished_;
+  std::shared_ptr<int> alive_ = std::make_shared<int>();  // The event loop outlives this object.
   StdinWatch stdin_;
 };
 
