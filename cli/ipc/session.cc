@@ -131,6 +131,7 @@ absl::Status Session::take(const Login& login, std::size_t followers) {
 }
 
 Session::~Session() {
+  on_interrupt_ = nullptr;  // Its command no longer exists.
   close_device();
 }
 
@@ -162,6 +163,8 @@ void Session::bring_what_was_left() {
   if (client.unsent() == 0 || !client.is_connected()) return;
   std::chrono::seconds wait = queued_text_wait_max;
   if (const std::vector<client::FileWanted> files = client.files_to_bring(); !files.empty()) {
+    boost::system::error_code ignored;
+    signals_.clear(ignored);  // Ctrl-C ends the process again. The journal keeps the upload.
     std::fprintf(stderr, "chasqui: finishing the pending upload of %s (press Ctrl-C to leave it for later)\n",
                  printable(files.front().attachment.name(), " ").c_str());
     wait = std::chrono::seconds(options_.timeout_s);
@@ -271,7 +274,7 @@ void Session::on_interrupt(std::function<void()> go) {
 void Session::wait_for_interrupt() {
   if (!on_interrupt_) return;
   signals_.async_wait([this](boost::system::error_code error, int) {
-    if (!error) on_interrupt_();
+    if (!error && on_interrupt_) on_interrupt_();
   });
 }
 
