@@ -22,7 +22,7 @@ void RaftGroup::check_invariants() const {
   tail_.check_invariants();
   retention_.check_invariants(tail_, snapshot_.index);
   lagging_.check_invariants();
-  CHASQUI_ASSERT(lagging_.empty() || is_leader(), "only a leader tracks followers");
+  CHASQUI_ASSERT((lagging_.empty() && repeated_appends_.empty()) || is_leader(), "only a leader tracks followers");
   writes_.check_invariants();
   fence_.check_invariants(writes_.given(), writes_.synced());  // 1
   CHASQUI_ASSERT(stopped_.ok(), "a replica that has stopped does not run again");

@@ -50,11 +50,6 @@ void LaggingFollowers::offered_snapshot(MonoTime now, ReplicaId follower, RaftIn
   move_to(followers_.at(follower), index);
 }
 
-bool LaggingFollowers::was_offered_snapshot(ReplicaId follower) const {
-  const auto found = followers_.find(follower);
-  return found != followers_.end() && found->second.offer_stamp != 0;
-}
-
 bool LaggingFollowers::can_serve(ReplicaId follower, const RetainedLog& retained) const {
   const RaftIndex position = followers_.at(follower).position;
   const bool knows_base_term = retained.base_term || !retained.base;

@@ -51,7 +51,6 @@ class LaggingFollowers {
   void responded(MonoTime now, ReplicaId follower, const peer::AppendResult& result);
   void offered_snapshot(MonoTime now, ReplicaId follower, RaftIndex index);
 
-  [[nodiscard]] bool was_offered_snapshot(ReplicaId follower) const;
   // Whether the log on disk can bring this tracked follower up to date.
   [[nodiscard]] bool can_serve(ReplicaId follower, const RetainedLog& retained) const;
   [[nodiscard]] std::vector<Backlog> backlogs(MonoTime now, const RetainedLog& retained) const;

@@ -258,7 +258,7 @@ absl::Status RaftGroup::submit(LogEntry entry, RaftIndex& index, Outputs& out) {
   event.submit.n = 1;
   const RaftIndex at = tail_.last().next();
   // Rule 21: a follower in probe state gets entries with heartbeats only. After a pause the first entry goes out at
-  // once; only then, since every probe resends the window.
+  // once; only then, since every probe resends an entry.
   const bool is_first =
       rules_->wake_idle_followers && has_followers() && clock_.now() - submitted_ >= settings_.heartbeat_ms;
   if (is_first) raft_set_heartbeat_timeout(&raft_, 1);

@@ -34,6 +34,7 @@
 #include "core/replica/log_tail.h"
 #include "core/replica/raft_c.h"
 #include "core/replica/raft_group_clock.h"
+#include "core/replica/repeated_appends.h"
 #include "core/replica/replica.h"
 #include "core/replica/rules.h"
 #include "core/replica/send_fence.h"
@@ -273,6 +274,7 @@ class RaftGroup {
   LogRetention retention_;
   RetentionPolicy retention_policy_;
   LaggingFollowers lagging_;
+  RepeatedAppends repeated_appends_;
   RaftIndex inherited_floor_;  // of a leader: the need of a follower that has not confirmed an entry in this term
   RaftIndex heard_commit_;     // the highest that a leader has announced
 

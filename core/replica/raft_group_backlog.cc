@@ -132,9 +132,13 @@ void RaftGroup::send_backlog(Now now, const LogReadDone& read, Outputs& out) {
 }
 
 void RaftGroup::forget_removed_followers() {
+  const auto is_removed = [this](ReplicaId peer) {
+    return std::ranges::count(servers(), peer.value(), &raft_server::id) == 0;
+  };
+  repeated_appends_.forget_if(is_removed);
   std::vector<ReplicaId> removed;
   for (const auto& [peer, follower] : lagging_.all()) {
-    if (std::ranges::count(servers(), peer.value(), &raft_server::id) == 0) removed.push_back(peer);
+    if (is_removed(peer)) removed.push_back(peer);
   }
   for (const ReplicaId peer : removed) lagging_.remove(peer);
 }

@@ -305,7 +305,7 @@ TEST(Determinism, a_story_ends_the_same_wherever_its_memory_lies) {
   for (int i = 0; i < 1'000; ++i) ballast.push_back(std::make_unique<std::string>(static_cast<std::size_t>(i), 'x'));
   EXPECT_EQ(story(77), first);
   EXPECT_NE(story(78), first);
-  EXPECT_EQ(first, 11'618'031'680'760'644'756U);
+  EXPECT_EQ(first, 16'438'159'077'728'486'888U);
 }
 
 }  // namespace

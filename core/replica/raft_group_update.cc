@@ -40,6 +40,7 @@ void RaftGroup::absorb(const raft_update& update, Offered offered, Outputs& out)
     if (hard_state && raft_.state == RAFT_CANDIDATE && !raft_.candidate_state.in_pre_vote)
       votes_.insert(settings_.self);
     lagging_.clear();
+    repeated_appends_.clear();
     inherited_floor_ = std::max(retention_.floor(), retention_.base());
     wake(now_);
     quiescence_.followers.clear();
@@ -88,9 +89,11 @@ void RaftGroup::send(const raft_message& message, Outputs& out) {
     case RAFT_APPEND_ENTRIES: {
       // The library leaves `entries` uninitialised.
       auto* append = sent.mutable_append();
-      stamp_append(ReplicaId(message.server_id), *append);
-      // A follower ignores entries until it has its snapshot, but the library repeats them with every heartbeat.
-      const bool is_probe = lagging_.was_offered_snapshot(ReplicaId(message.server_id));
+      const ReplicaId follower(message.server_id);
+      stamp_append(follower, *append);
+      const bool is_repeated =
+          message.append_entries.n_entries > 0 &&
+          repeated_appends_.record(follower, RaftIndex(message.append_entries.prev_log_index), match_of(follower));
       std::uint64_t bytes = 0;
       for (unsigned i = 1; i <= message.append_entries.n_entries; ++i) {
         const RaftIndex index(message.append_entries.prev_log_index + i);
@@ -98,7 +101,7 @@ void RaftGroup::send(const raft_message& message, Outputs& out) {
         const LogEntry& entry = tail_.at(index);
         // Rule 27: the remaining entries count as lost, and the library sends them again.
         bytes += entry.payload ? entry.payload->size() : 0;
-        if (i > 1 && (is_probe || bytes > bounds::peer_frame_bytes_max * 3 / 4)) break;
+        if (i > 1 && (is_repeated || bytes > bounds::peer_frame_bytes_max * 3 / 4)) break;
         add_entry(entry, *append);
       }
       break;
