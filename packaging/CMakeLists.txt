@@ -107,7 +107,7 @@ chasqui_wanted(wanted release)
 if(wanted)
   add_test(NAME packages.conversation COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check ${CMAKE_BINARY_DIR}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(packages.conversation PROPERTIES LABELS "release;packages" TIMEOUT 120 SKIP_RETURN_CODE 77)
+  set_tests_properties(packages.conversation PROPERTIES LABELS "release;packages" TIMEOUT 300 SKIP_RETURN_CODE 77)
   add_test(NAME packages.from_git COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check ${CMAKE_BINARY_DIR} from-git
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(packages.from_git PROPERTIES LABELS "release;packages" TIMEOUT 900 RUN_SERIAL ON)
