@@ -42,6 +42,11 @@ struct Slowness {
     if (!is(Kind::Starved, now) && !is(Kind::Busy, now)) return now;
     return now + std::max<Time>(0, delay - now % (delay + delay / 10));
   }
+  // Returns how long the process needs for so much CPU time, from the moment at which it begins to run.
+  [[nodiscard]] Time time_for(Time work, Time now) const {
+    if (!is(Kind::Starved, now) && !is(Kind::Busy, now)) return work;
+    return work + work / (delay / 10) * delay;
+  }
 };
 
 }  // namespace chasqui::sim

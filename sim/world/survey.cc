@@ -113,7 +113,8 @@ std::string_view Survey::exception_at(const VirtualNode& node) const {
   if (plan_.is_cluster() && std::abs(clock_error_ms) > clock_error_ms_max) return "a clock is wrong";
   if (std::max(node.full_until, node.behind_until) > now()) return "a disk is full, or its store is behind";
   if (world_.late_scans.has_stuck_prefetches(node)) return "a disk does not respond to reads";
-  const bool is_overloaded = static_cast<Time>(node.inbox.size()) * step_cost(node) > 2 * backlog_max;
+  const Time work = static_cast<Time>(node.inbox.size()) * step_cost(node) / 2;  // A step costs half of it on average.
+  const bool is_overloaded = node.slowness.time_for(work, now()) > backlog_max;
   return is_overloaded && node.frozen_until <= now() ? "the load exceeds a CPU's capacity" : "";
 }
 
