@@ -76,6 +76,16 @@ Task<bool> has_ended(Call& call, const state::Issuer& issuer) {
   co_return authorities.have_ended(issuer);
 }
 
+Task<bool> apply_token_issuer(Call& call) {
+  Authorities authorities;
+  authorities.add(call.token.issuer());
+  co_await authorities.read(call);
+  if (authorities.have_ended(call.token.issuer())) co_return false;
+  const UserId application(call.caller.row.security().application());  // the last authority of a guest's login
+  if (application && shard::is_confined(authorities.account(application))) call.confined_to = application;
+  co_return true;
+}
+
 void describe_issuer(const state::Issuer& issuer, Issuer& out) {
   static_assert(static_cast<int>(Issuer::ADMIN_SOCKET) == static_cast<int>(state::Issuer::ADMIN_SOCKET));
   const bool is_known = Issuer::Credential_IsValid(issuer.credential());

@@ -33,6 +33,8 @@ class Authorities {
 };
 
 Task<bool> has_ended(Call& call, const state::Issuer& issuer);
+// Returns false if the issuer of the caller's token has ended. Otherwise, sets `call.confined_to` for a confined guest.
+Task<bool> apply_token_issuer(Call& call);
 
 void describe_issuer(const state::Issuer& issuer, Issuer& out);
 void describe_device_issuer(const StoredAccount& account, const state::Device& device, Issuer& out);

@@ -85,12 +85,8 @@ Task<> touch_token(Call& call, const DeviceProof& proof) {
 }
 
 Task<> check_token_issuer(Call& call) {
-  Authorities authorities;
-  authorities.add(call.token.issuer());
-  co_await authorities.read(call);
-  if (authorities.have_ended(call.token.issuer())) co_await call.fail(shard::token_ended(call.token));
-  const UserId application(call.caller.row.security().application());  // the last authority of a guest's login
-  if (application && shard::is_confined(authorities.account(application))) call.confined_to = application;
+  const bool is_in_force = co_await apply_token_issuer(call);
+  if (!is_in_force) co_await call.fail(shard::token_ended(call.token));
 }
 
 // Every request reads the token from its shard's leader, so a revocation takes effect when it commits.

@@ -35,6 +35,10 @@ bool is_confined(const State& state, UserId user) {
   return application && state.accounts.at(application).shown.is_confined();
 }
 
+bool manages_group(const State& state, UserId user, const ConversationId& id) {
+  return state.model.group(id)->is_admin(user) && !is_confined(state, user);
+}
+
 bool may_request(const State& state, UserId user, const std::string& operation) {
   constexpr char listed[] =
       " send_message send_poll list_conversations get_conversation list_messages search_messages get_message "

@@ -8,6 +8,8 @@
 namespace chasqui::sim::spec {
 
 [[nodiscard]] bool is_confined(const State& state, UserId user);
+// A confined guest cannot manage a group, and learns nothing of outsiders, whatever its role.
+[[nodiscard]] bool manages_group(const State& state, UserId user, const ConversationId& id);
 [[nodiscard]] bool may_request(const State& state, UserId user, const std::string& operation);
 [[nodiscard]] bool may_know_of(const State& state, UserId user, UserId other);
 [[nodiscard]] bool may_watch(const State& state, UserId user, UserId other);

@@ -4,6 +4,7 @@
 
 #include "absl/strings/ascii.h"
 #include "sim/spec/accounts.h"
+#include "sim/spec/guests.h"
 #include "sim/spec/reading.h"
 #include "sim/spec/sending.h"
 
@@ -141,7 +142,7 @@ void announce_join_request(State& state, const ConversationId& id, const Account
   preview.set_sender_handle(requester.handle());
   preview.set_title(state.conversations[id].title);
   for (auto& [admin, user] : state.accounts) {
-    if (state.model.group(id)->is_admin(admin) && !is_muted(state, user.chats[id]) && !user.blocks(requester.id))
+    if (manages_group(state, admin, id) && !is_muted(state, user.chats[id]) && !user.blocks(requester.id))
       notify(state, user, id, state.model.head(id), Push::JOIN_REQUEST, preview);
   }
 }

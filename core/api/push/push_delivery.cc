@@ -59,8 +59,7 @@ Task<bool> may_push(Call& call) {
       shard::refuse_token(call.token, call.caller.row, {.lasts_like_pushes = true}, call.policy(), call.now().wall))
     co_return false;
   if (!shard::ends_with_issuer(call.token)) co_return true;
-  const bool is_ended = co_await has_ended(call, call.token.issuer());
-  co_return !is_ended;
+  co_return co_await apply_token_issuer(call);
 }
 
 struct DueItems {

@@ -2,7 +2,10 @@
 #include <gtest/gtest.h>
 
 #include <set>
+#include <string>
+#include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/testing/api_calls.h"
@@ -105,6 +108,40 @@ TEST_F(Confinement, denies_every_request_but_these) {
       "ack ask_devices ask_hidden ask_receipts attention change_chat decline_invitation describe_group "
       "end_device get_settings "
       "hide history lookup marks ping preview_group renew_device search send set_gate set_privacy sync typing watch");
+}
+
+TEST_F(Confinement, an_admin_does_not_learn_who_asks_to_join) {
+  std::vector<std::string> senders;
+  world.on_external_work = [&senders](const std::string& bytes) {
+    api::ExternalRequest request;
+    EXPECT_TRUE(request.ParsePartialFromString(bytes));
+    for (const auto& chat : request.push().message().chats()) senders.push_back(chat.sender());
+    api::ExternalResponse response;
+    response.set_public_key("key");
+    response.mutable_push()->set_outcome(api::PushResult::ACCEPTED);
+    return response.SerializePartialAsString();
+  };
+  const std::string user = absl::StrCat("'id:", guest.user.value(), "'");
+  const auto created =
+      body<api::Accepted>(call(world, &shop, create_group, "title: 'Help' members: 'ana' members: " + user));
+  const std::string group = absl::StrCat("conversation: '", absl::BytesToHexString(created.conversation()), "' ");
+  ASSERT_EQ(call(world, &shop, set_member_role, group + "role: ADMIN user: " + user).code, 0U);
+  const auto link = body<api::GroupLink>(call(world, &shop, create_group_link, group + "asks_approval: true"));
+  world.run_for(seconds(5));
+  ASSERT_EQ(call(world, &guest, set_push, "endpoint: 'https://push.example/1' keys { p256dh: 'p' auth: 'a' }").code,
+            0U);
+
+  EXPECT_EQ(call(world, &beto, join_group, absl::StrCat(group, "secret: '", absl::CEscape(link.secret()), "'")).code,
+            client::FAILED_PRECONDITION);
+  world.run_for(seconds(15));
+  EXPECT_EQ(senders, std::vector<std::string>());
+  const auto chats = body<api::ConversationPage>(call(world, &guest, list_conversations, ""));
+  EXPECT_FALSE(chats.items(0).has_join_request_count());
+
+  const std::string message = absl::StrCat("text: 'hello' to: '", absl::BytesToHexString(created.conversation()), "'");
+  ASSERT_EQ(call(world, &ana, send_message, message).code, 0U);
+  world.run_for(seconds(15));
+  EXPECT_EQ(senders, std::vector<std::string>{"@ana"}) << "messages still notify";
 }
 
 TEST_F(Confinement, an_outsider_looks_like_nobody_until_they_share_a_group) {

@@ -114,7 +114,7 @@ void describe_group_entry(const Step& step, const ConversationId& id, const Chat
   const GroupModel& group = *step.state.model.group(id);
   const std::string& title = step.state.conversations.at(id).title;
   if (group.is_member(step.caller_id())) out.set_title(title);
-  if (group.is_admin(step.caller_id()) && !group.join_requests().empty())
+  if (manages_group(step.state, step.caller_id(), id) && !group.join_requests().empty())
     out.set_join_request_count(static_cast<std::uint32_t>(group.join_requests().size()));
   if (!chat.is_invitation) return;
   out.mutable_invitation()->set_title(title);

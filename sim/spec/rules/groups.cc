@@ -119,7 +119,7 @@ void http::get_group(Step& step, const api::ConversationRequest& request, api::G
   const Conversation& conversation = step.state.conversations[id];
   if (!conversation.external_id.empty()) expected.set_external_id(conversation.external_id);
   if (!conversation.data.empty()) expected.set_data(conversation.data);
-  if (!group.is_admin(step.caller_id()) || is_confined(step.state, step.caller_id())) return;
+  if (!manages_group(step.state, step.caller_id(), id)) return;
   for (const auto& [hash, link] : group.grants().links()) describe_link(hash, link, *expected.add_links());
   for (const UserId user : group.join_requests()) expected.add_join_requests()->set_id(user.value());
   for (const UserId user : group.banned()) expected.add_banned()->set_id(user.value());
