@@ -96,7 +96,9 @@ void ShardAsks::answer_if_absent(Now now, std::uint64_t id, Outputs& out) {
 }
 
 bool ShardAsks::is_in_doubt(const ShardRequest& request) const {
-  return !request.frame.has_hello() && sessions_.is_in_doubt(request.user);
+  if (request.frame.has_hello()) return false;
+  // The doubt about a session ends when the session does, but its requests may still be pending then.
+  return request.asker.ask <= last_before_stall_ || sessions_.is_in_doubt(request.user);
 }
 
 void ShardAsks::dispatch(Now now, std::uint64_t id, Outputs& out) {
@@ -143,8 +145,8 @@ void ShardAsks::leader_moved(Now now, ShardId shard, Outputs& out) {
   flush_waiting(now, shard, out);
 }
 
-// Once a leader is known the session may have ended, and its doubt with it.
-void ShardAsks::look_at_waiting(Now now, Outputs& out) {
+void ShardAsks::doubt(Now now, Outputs& out) {
+  last_before_stall_ = asks_.last_id();
   for (const ShardId shard : asks_.waiting_shards()) {
     for (std::uint64_t id = asks_.next_waiting(shard, 0); id != 0; id = asks_.next_waiting(shard, id)) {
       dispatch(now, id, out);

@@ -81,8 +81,8 @@ class ShardAsks {
   void leader_moved(Now now, ShardId shard, Outputs& out);  // what waited for one goes there
   void lost(NodeId node) { asks_.lost(node); }
   [[nodiscard]] bool any_waits(ShardId shard) const { return asks_.any_waits(shard); }
-  // What waits for a leader is said again: sessions that are in doubt are refused.
-  void look_at_waiting(Now now, Outputs& out);
+  // This node has stalled. The pending requests of sessions are refused instead of being sent, or sent again.
+  void doubt(Now now, Outputs& out);
   void expire(Now now, Outputs& out);
 
   [[nodiscard]] MonoTime next_deadline() const { return asks_.next_deadline(); }
@@ -130,6 +130,7 @@ class ShardAsks {
   router::Asks<Body> asks_;
   std::map<WholeId, Whole> wholes_;
   std::uint64_t last_whole_ = 0;
+  std::uint64_t last_before_stall_ = 0;  // the ID of an ask
   Latencies accepted_;
 };
 

@@ -164,6 +164,31 @@ TEST(ClusterOfThree, what_waits_for_a_leader_is_in_doubt_though_its_session_has_
   EXPECT_EQ(t.head(beto), 0U);
 }
 
+// The pause is shorter than the request's deadline, which is also how a suspended machine sees a long one.
+TEST(ClusterOfThree, a_send_that_was_in_flight_before_a_stall_is_not_repeated_after_a_logout) {
+  Town t({1});
+  t.world.run_for(seconds(10));
+  const std::size_t leader = t.world.leader_of(ShardId(0));
+  const std::size_t still = t.other_than(leader);
+  const Client old = t.world.connect(still, t.ana, Version(), 1);
+  const Client beto = t.world.connect(leader, t.beto);
+  t.world.is_dropped = [still](std::size_t from, std::size_t, const std::string&) { return from == still; };
+  t.world.send_frame(old, send(1, t.both));
+  t.world.run_for(milliseconds(10));
+  t.world.stop(still, true);
+  ASSERT_TRUE(ana_logs_out(t, leader));
+  t.world.run_for(seconds(2));
+  t.world.stop(still, false);
+  t.world.run_for(milliseconds(10));
+  t.world.input(still, SessionClosed{old.session});
+  t.world.cut(still, leader);
+  t.world.run_for(milliseconds(10));
+  t.world.is_dropped = nullptr;
+  t.world.mend(still, leader);
+  t.world.run_for(seconds(10));
+  EXPECT_EQ(t.head(beto), 0U);
+}
+
 TEST(ClusterOfThree, who_says_hello_while_a_list_of_sessions_is_on_its_way_misses_nothing) {
   for (std::int64_t later_ms = 0; later_ms <= 3; ++later_ms) {
     Town t({1});

@@ -180,7 +180,7 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
     start(now, out);
   } else if ((stood_still || may_have_stood_still) && !is_alone()) {
     sessions_.doubt(now, out);
-    asks_.look_at_waiting(now, out);
+    asks_.doubt(now, out);
     if (std::cmp_greater(elapsed_ms + hidden_ms, config_.limits.deadline_ms_max))
       stale_sends_until_ = now.mono + sockets_drained_after;
   }

@@ -105,6 +105,7 @@ class Asks {
   [[nodiscard]] MonoTime next_deadline() const {
     return deadlines_.empty() ? MonoTime::never() : deadlines_.begin()->first;
   }
+  [[nodiscard]] std::uint64_t last_id() const { return last_; }
   [[nodiscard]] std::size_t size() const { return asks_.size(); }
   void check_invariants() const {
     CHASQUI_ASSERT(by_shard_.size() == asks_.size() && deadlines_.size() == asks_.size(), "each ask ends some time");
