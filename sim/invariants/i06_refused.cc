@@ -29,7 +29,8 @@ bool Refused::is_unrecognizable(const RefusalHeard& refusal, const std::string& 
   const Seq* seq = seen_.find(xxh3_64(text));
   if (model_ == nullptr || seq == nullptr || !restored_.contains({refusal.device, xxh3_64(text)})) return false;
   const Model::Event* original = model_->event(refusal.conversation, *seq);
-  return original != nullptr && original->erased && (!original->blobs.empty() || text.find('@') != std::string::npos);
+  if (original == nullptr || !(original->erased || model_->may_hide(*original))) return false;
+  return !original->blobs.empty() || text.find('@') != std::string::npos;
 }
 
 void Refused::see(Time at, const Fact& fact) {
