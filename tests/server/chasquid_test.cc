@@ -4,6 +4,8 @@
 #include <sys/stat.h>
 
 #include <chrono>
+#include <cstdint>
+#include <filesystem>
 #include <fstream>
 #include <string>
 #include <thread>
@@ -19,6 +21,18 @@ using e2e::RawSession;
 using testing::RawClient;
 
 const std::string chasquid = CHASQUI_BIN_DIR "/chasquid";
+
+// Returns how often the threads of the process have gone to sleep.
+std::uint64_t count_wakeups(pid_t pid) {
+  std::uint64_t total = 0;
+  for (const auto& thread : std::filesystem::directory_iterator("/proc/" + std::to_string(pid) + "/task")) {
+    std::ifstream status(thread.path() / "status");
+    for (std::string word; status >> word;) {
+      if (word == "voluntary_ctxt_switches:" && status >> word) total += std::stoull(word);
+    }
+  }
+  return total;
+}
 
 class Chasquid : public ::testing::Test {
  protected:
@@ -44,9 +58,13 @@ TEST_F(Chasquid, an_idle_server_burns_no_cpu) {
   RawSession session(port(), (*users)[0]);
   ASSERT_TRUE(session.hello().has_value());
   std::this_thread::sleep_for(std::chrono::milliseconds(2'500));  // what lingers after the writes is over
-  const std::uint64_t before = server.cpu_us();
+  const std::uint64_t cpu_before = server.cpu_us();
+  const std::uint64_t wakeups_before = count_wakeups(server.pid());
+  ASSERT_GT(wakeups_before, 0U);
   std::this_thread::sleep_for(std::chrono::seconds(2));
-  EXPECT_LE(server.cpu_us() - before, 20'000U) << "of 2 s";
+  // The cost of a wakeup depends on the machine and the sanitizers, but their number does not.
+  EXPECT_LE(count_wakeups(server.pid()) - wakeups_before, 50U) << "in 2 s: a thread polls";
+  EXPECT_LE(server.cpu_us() - cpu_before, 100'000U) << "µs of 2 s: a thread spins";
 }
 
 TEST_F(Chasquid, sigterm_tells_the_sessions_and_ends_within_five_seconds) {
