@@ -39,14 +39,16 @@ struct Slowness {
   }
   // Returns the first time from `now` on at which the process can take a step.
   [[nodiscard]] Time runs_at(Time now) const {
-    if (!is(Kind::Starved, now) && !is(Kind::Busy, now)) return now;
-    return now + std::max<Time>(0, delay - now % (delay + delay / 10));
+    return stalls(now) ? now + std::max<Time>(0, delay - now % (delay + run_between_stalls())) : now;
   }
   // Returns how long the process needs for so much CPU time, from the moment at which it begins to run.
   [[nodiscard]] Time time_for(Time work, Time now) const {
-    if (!is(Kind::Starved, now) && !is(Kind::Busy, now)) return work;
-    return work + work / (delay / 10) * delay;
+    return stalls(now) ? work + work / run_between_stalls() * delay : work;
   }
+
+ private:
+  [[nodiscard]] bool stalls(Time now) const { return is(Kind::Starved, now) || is(Kind::Busy, now); }
+  [[nodiscard]] Time run_between_stalls() const { return delay / 10; }
 };
 
 }  // namespace chasqui::sim

@@ -43,7 +43,7 @@ bool OnceInOrder::could_not_be_found(const EventSeen& seen, const Placed& placed
   if (again == nullptr || (again->blobs.empty() && seen.text.find('@') == std::string::npos)) return false;
   return std::ranges::any_of(placed, [&](const auto& place) {
     const Model::Event* first = place.second == order ? model_->event(seen.conversation, Seq(place.first)) : nullptr;
-    return first != nullptr && (first->erased || model_->may_hide(*first)) && first->device != again->device;
+    return first != nullptr && model_->may_be_unreadable(*first) && first->device != again->device;
   });
 }
 

@@ -29,7 +29,7 @@ bool Refused::is_unrecognizable(const RefusalHeard& refusal, const std::string& 
   const Seq* seq = seen_.find(xxh3_64(text));
   if (model_ == nullptr || seq == nullptr || !restored_.contains({refusal.device, xxh3_64(text)})) return false;
   const Model::Event* original = model_->event(refusal.conversation, *seq);
-  if (original == nullptr || !(original->erased || model_->may_hide(*original))) return false;
+  if (original == nullptr || !model_->may_be_unreadable(*original)) return false;
   return !original->blobs.empty() || text.find('@') != std::string::npos;
 }
 

@@ -59,7 +59,7 @@ bool SearchResults::is_due(const Request& request, Seq seq) const {
   const Model::Event& message = *model_.event(request.conversation, seq);
   const bool has_changed = !message.edits_at.empty() && message.edits_at.back() > request.head;
   if (seq <= model_.floor(request.conversation)) return false;  // Retention has passed it, even if it had no content.
-  return reads(request, seq) && !message.erased && !model_.may_hide(message) && !has_changed &&
+  return reads(request, seq) && !model_.may_be_unreadable(message) && !has_changed &&
          matches(request, message, current_edit(request, message, request.head));
 }
 

@@ -199,6 +199,7 @@ class Model {
   // A server without peers withholds disappearing messages by its unconfirmed clock, although it does not erase them.
   void allow_hiding() { may_hide_ = true; }
   [[nodiscard]] bool may_hide(const Event& event) const { return may_hide_ && event.expires_ms != 0; }
+  [[nodiscard]] bool may_be_unreadable(const Event& event) const { return event.erased || may_hide(event); }
   struct Blob {
     std::uint64_t size_bytes = 0;
     UserId user;                      // who brought it
