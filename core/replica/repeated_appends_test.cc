@@ -10,7 +10,7 @@ namespace chasqui::replica {
 namespace {
 
 // Replica 1 leads, replica 2 keeps up, and replica 3 has not responded in this term.
-class RepeatedAppendsTest : public testing::Test {
+class RepeatedAppendsTest : public ::testing::Test {
  protected:
   void SetUp() override {
     bench_.have(servers({1, 2, 3}));

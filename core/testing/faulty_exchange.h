@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/digest.h"
+#include "core/base/process_numbers.h"
 #include "core/base/random.h"
 #include "core/restore/operations.h"
 
