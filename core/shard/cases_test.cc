@@ -8,6 +8,7 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -527,9 +528,6 @@ class World {
       EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(line.quoted, &quiet));
       command.mutable_set_quiet()->set_user(user_of(line.word(1)).value());
       command.mutable_set_quiet()->set_quiet(quiet.SerializeAsString());
-    } else if (what == "setting") {
-      EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(line.quoted, command.mutable_set_setting()));
-      command.mutable_set_setting()->set_user(user_of(line.word(1)).value());
     } else if (what == "decline") {
       log::Decline& body = *command.mutable_decline();
       body.set_user(user_of(line.word(1)).value());
@@ -584,11 +582,6 @@ class World {
       body.set_user(line.user(1).value());
       body.set_device(line.device(1));
       body.set_secret_hash(line.options.contains("secret") ? hash_of(line.option("secret")) : "short");
-    } else if (what == "name") {
-      auto& body = *command.mutable_name_device();
-      body.set_user(line.user(1).value());
-      body.set_device(line.device(1));
-      body.set_name(line.quoted);
     } else if (what == "password") {
       auto& body = *command.mutable_set_credential();
       body.set_user(line.user(1).value());
@@ -661,8 +654,6 @@ class World {
       auto& body = *command.mutable_scrub();
       for (std::size_t i = 1; i < line.words.size(); ++i)
         body.mutable_result()->add_deleted_groups(conversation_bytes(line.word(i)));
-    } else if (what == "erase") {
-      command.mutable_erase_group()->set_conversation(conversation_bytes(line.word(1)));
     } else if (what == "level") {
       std::uint32_t level = 0;
       EXPECT_TRUE(absl::SimpleAtoi(line.word(1), &level)) << line.word(1);
@@ -709,9 +700,25 @@ class World {
       const std::uint64_t ours = machine_->hash_at(RaftIndex(index)).value_or(0);
       command.mutable_check_hash()->set_index(index);
       command.mutable_check_hash()->set_hash(line.word(2) == "right" ? ours : ours + 1);
+    } else if (const auto* kind = log::Command::descriptor()->FindFieldByName(what)) {
+      fill_command(line, *log::Command::GetReflection()->MutableMessage(&command, kind));
     } else {
-      EXPECT_EQ(what, "unknown") << "no such word in this language";
+      EXPECT_EQ(what, "unknown") << "this is neither a word of cases/README.md nor a field of log.Command";
     }
+  }
+
+  // Reads the form that every command has: FIELD [NAME[/DEVICE]] [in CONVERSATION] ["the other fields as text"].
+  static void fill_command(const Line& line, google::protobuf::Message& body) {
+    std::string fields = line.quoted;
+    const auto in = std::ranges::find(line.words, "in");
+    if (in != line.words.end()) {
+      const std::string name = line.word(static_cast<std::size_t>(in - line.words.begin()) + 1);
+      absl::StrAppend(&fields, " conversation: '", absl::CEscape(conversation_bytes(name)), "'");
+    }
+    if (in - line.words.begin() > 1) absl::StrAppend(&fields, " user: ", line.user(1).value());
+    if (line.device(1) != 0) absl::StrAppend(&fields, " device: ", line.device(1));
+    EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(fields, &body))
+        << line.word(0) << " { " << fields << " }";
   }
 
   // notify NAME CONV head=1 read=1: one mark a line; several lines in a block are several commands.

@@ -26,7 +26,7 @@ constexpr Time answered_after = 6 * second;
 
 // Of what conversation it asks; of many: none.
 std::string conversation_of(const ClientFrame& frame) {
-  switch (frame.body_case()) {
+  switch (static_cast<int>(frame.body_case())) {
     case ClientFrame::kSend: return frame.send().conversation();
     case ClientFrame::kAck: return frame.ack().conversation();
     case ClientFrame::kHistory: return frame.history().conversation();
@@ -38,29 +38,8 @@ std::string conversation_of(const ClientFrame& frame) {
     case ClientFrame::kTyping: return frame.typing().conversation();
     case ClientFrame::kCallSignal: return frame.call_signal().conversation();
     case ClientFrame::kAskReceipts: return frame.ask_receipts().conversation();
-    case ClientFrame::kHello:
-    case ClientFrame::kSync:
-    case ClientFrame::kLookup:
-    case ClientFrame::kMarks:
-    case ClientFrame::kPing:
-    case ClientFrame::kRenewDevice:
-    case ClientFrame::kLogout:
-    case ClientFrame::kWatch:
-    case ClientFrame::kSetPrivacy:
-    case ClientFrame::kSetProfile:
-    case ClientFrame::kSetGate:
-    case ClientFrame::kPreviewGroup:
-    case ClientFrame::kDeclineInvitation:
-    case ClientFrame::kAskDevices:
-    case ClientFrame::kNameDevice:
-    case ClientFrame::kEndDevice:
-    case ClientFrame::kAddDevice:
-    case ClientFrame::kGetSettings:
-    case ClientFrame::kSetSetting:
-    case ClientFrame::kAttention:
-    case ClientFrame::BODY_NOT_SET: return {};
+    default: return {};
   }
-  return {};
 }
 
 // It hangs on the conversation, and not on the moment or on what the request looks like.
@@ -187,7 +166,7 @@ void Theirs::left(Time at, const FrameLeft& fact) {
 }
 
 std::string Theirs::fault(const Reader& reader, const ServerFrame& frame) {
-  switch (frame.body_case()) {
+  switch (static_cast<int>(frame.body_case())) {
     case ServerFrame::kError: return fault(reader, frame.error());
     case ServerFrame::kHello: return fault(reader, frame.hello().sync());
     case ServerFrame::kSync: return fault(reader, frame.sync());
@@ -241,8 +220,9 @@ std::string Theirs::fault(const Reader& reader, const ServerFrame& frame) {
     case ServerFrame::kDeviceAdded:
     case ServerFrame::kGoAway: return {};
     case ServerFrame::BODY_NOT_SET: return "it says nothing";
+    // Only a workload of sim/world gets here, because the specification's scenarios have their own server.
+    default: return "I31 has no check for this frame: add one to sim/invariants/i31_theirs.cc";
   }
-  return "it is of no known kind";
 }
 
 // Who has no part in a conversation hears the same words, be there one or not; and of a device only whose its secret

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <map>
 #include <set>
 #include <string>
 
@@ -36,6 +37,23 @@ log::Entry entry_of(const google::protobuf::FieldDescriptor& kind) {
   return entry;
 }
 
+log::Entry raise_to_newest() {
+  log::Entry entry;
+  entry.add_commands()->mutable_raise_level()->set_level(levels::newest);
+  return entry;
+}
+
+bool is_unknown(const shard::Reply& reply) {
+  const auto* refused = std::get_if<shard::Refused>(&reply);
+  return refused != nullptr && refused->code == client::UNIMPLEMENTED;
+}
+
+bool is_modelled(const google::protobuf::FieldDescriptor& kind) {
+  model::RightShard model;
+  (void)model.apply(raise_to_newest());  // A newer command is unknown below its feature level.
+  return !is_unknown(model.apply(entry_of(kind)).at(0));
+}
+
 TEST(Completeness, every_command_has_its_file_and_its_case) {
   const std::filesystem::path shard = std::filesystem::path(CHASQUI_SOURCE_DIR) / "core/shard";
   for (int i = 0; i < bodies().field_count(); ++i) {
@@ -45,25 +63,27 @@ TEST(Completeness, every_command_has_its_file_and_its_case) {
   }
 }
 
-TEST(Completeness, every_command_is_known_to_the_machine_and_to_the_model) {
+TEST(Completeness, every_command_is_known_to_the_machine) {
   for (int i = 0; i < bodies().field_count(); ++i) {
     const log::Entry entry = entry_of(*bodies().field(i));
     testing::MemStore store;
     shard::Machine machine(ShardId(0), ShardCount{1}, store);
-    log::Entry raise;  // A newer command is unknown below its feature level.
-    raise.add_commands()->mutable_raise_level()->set_level(levels::newest);
-    (void)machine.apply(RaftIndex(1), RaftTerm(1), true, raise.SerializeAsString());
+    (void)machine.apply(RaftIndex(1), RaftTerm(1), true, raise_to_newest().SerializeAsString());
     const auto applied = machine.apply(RaftIndex(2), RaftTerm(1), true, entry.SerializeAsString());
     ASSERT_EQ(applied.replies.size(), 1U);
-    const auto* refused = std::get_if<shard::Refused>(&applied.replies[0]);
-    EXPECT_TRUE(refused == nullptr || refused->code != client::UNIMPLEMENTED) << bodies().field(i)->name();
+    EXPECT_FALSE(is_unknown(applied.replies[0])) << bodies().field(i)->name();
+  }
+}
 
-    model::RightShard model;
-    (void)model.apply(raise);
-    const shard::Reply right = model.apply(entry).at(0);
-    const auto* unknown = std::get_if<shard::Refused>(&right);
-    EXPECT_TRUE(unknown == nullptr || unknown->code != client::UNIMPLEMENTED)
-        << bodies().field(i)->name() << " is not in tests/model";
+// For any other command, a rule in sim/spec and a text case are enough.
+TEST(Completeness, every_command_that_can_take_access_away_is_modelled) {
+#define CHASQUI_COMMAND(Message, name, source, behind_gap) {#name, shard::BehindGap::behind_gap},
+  const std::map<std::string, shard::BehindGap> commands = {CHASQUI_COMMANDS(CHASQUI_COMMAND)};
+#undef CHASQUI_COMMAND
+  for (const auto& [name, behind_gap] : commands) {
+    if (behind_gap == shard::BehindGap::Skip) continue;
+    EXPECT_TRUE(is_modelled(*log::Command::descriptor()->FindFieldByName(name)))
+        << name << " can take access away: add it to tests/model/ and sim/model/ (docs/internals/add_a_feature.md)";
   }
 }
 
@@ -80,9 +100,10 @@ void fill(google::protobuf::Message& message) {
   }
 }
 
-TEST(Completeness, every_command_is_read_from_the_log_by_the_simulators_model) {
+TEST(Completeness, every_modelled_command_is_read_from_the_log_by_the_simulators_model) {
   for (int i = 0; i < bodies().field_count(); ++i) {
     const google::protobuf::FieldDescriptor* kind = bodies().field(i);
+    if (!is_modelled(*kind)) continue;
     log::Entry entry = entry_of(*kind);
     log::Command& command = *entry.mutable_commands(0);
     fill(*command.GetReflection()->MutableMessage(&command, kind));

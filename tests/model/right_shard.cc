@@ -75,10 +75,10 @@ sim::LoggedEntry RightShard::logged(const log::Command& command) {
   return sim::decode_entry(place, index_, entry.SerializeAsString(), kept_);
 }
 
-// A new kind of command does not compile until it has its place here.
+// Refuses a command that it does not model with UNIMPLEMENTED. completeness_test.cc says which it must model.
 shard::Reply RightShard::answer(const log::Command& command) {
   if (const auto refusal = refuse_access_entry(command)) return *refusal;
-  switch (command.body_case()) {
+  switch (static_cast<int>(command.body_case())) {
     case log::Command::kCreateAccount: return create_account(command);
     case log::Command::kAddDevice: return add_device(command);
     case log::Command::kRemoveDevice:
@@ -169,7 +169,7 @@ shard::Reply RightShard::answer(const log::Command& command) {
     case log::Command::kCheckHash:
     case log::Command::kUnpark:
     case log::Command::kExpire: break;
-    case log::Command::BODY_NOT_SET: return refused(client::UNIMPLEMENTED);
+    default: return refused(client::UNIMPLEMENTED);
   }
   go_on(command);
   return shard::Done{};

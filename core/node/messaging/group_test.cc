@@ -1,10 +1,11 @@
 // Groups through the whole core of one node: who is told what, and by which paths nobody else is.
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include <map>
-#include <set>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/testing/club.h"
@@ -180,57 +181,25 @@ TEST(NodeGroup, members_see_how_the_group_stands_and_how_far_the_others_are) {
 
 // ------------------------------------------------------------------- every path, for who may not be told anything
 
-// A request of each kind, about that conversation; nullopt: it is about none.
-std::optional<client::ClientFrame> request_about(const std::string& kind, const ConversationId& id, UserId somebody) {
+// Returns a request of that kind about the conversation, or nullopt if the kind cannot name one.
+std::optional<client::ClientFrame> request_about(const std::string& kind, const ConversationId& id) {
+  if (kind == "send") return text_frame(1, id, "let me in");
+  if (kind == "history") return history_frame(50, id, 0);
+  const auto& body = *client::ClientFrame::descriptor()->FindFieldByName(kind)->message_type();
+  const auto* field = body.FindFieldByName("conversation");
+  if (field == nullptr) field = body.FindFieldByName("conversations");
+  if (field == nullptr && kind != "sync") return std::nullopt;
+  // Without these fields, a request would be refused before its conversation is read.
+  std::map<std::string, std::string> fields = {{"ack", "delivered_seq: 1 history_epoch: 1"},
+                                               {"preview_group", "secret: 'ssssssssssssssss'"},
+                                               {"hide", "first_seq: 1 last_seq: 1"},
+                                               {"change_chat", "is_pinned: true"},
+                                               {"ask_receipts", "seq: 2"},
+                                               {"call_signal", "device: 1"}};
+  if (field != nullptr) absl::StrAppend(&fields[kind], " ", field->name(), ": '", absl::CEscape(id.str()), "'");
   client::ClientFrame frame;
-  frame.set_request_id(50);
-  if (kind == "send") {
-    frame = text_frame(1, id, "let me in");
-  } else if (kind == "ack") {
-    frame.mutable_ack()->set_conversation(id.str());
-    frame.mutable_ack()->set_delivered_seq(1);
-    frame.mutable_ack()->set_history_epoch(1);
-  } else if (kind == "history") {
-    frame = history_frame(50, id, 0);
-  } else if (kind == "search") {
-    frame.mutable_search()->set_conversation(id.str());
-  } else if (kind == "marks") {
-    frame.mutable_marks()->add_conversations(id.str());
-  } else if (kind == "describe_group") {
-    frame.mutable_describe_group()->set_conversation(id.str());
-  } else if (kind == "preview_group") {
-    frame.mutable_preview_group()->set_conversation(id.str());
-    frame.mutable_preview_group()->set_secret(std::string(16, 's'));
-  } else if (kind == "decline_invitation") {
-    frame.mutable_decline_invitation()->set_conversation(id.str());
-  } else if (kind == "sync") {
-    frame.mutable_sync();
-  } else if (kind == "hide") {
-    frame.mutable_hide()->set_conversation(id.str());
-    frame.mutable_hide()->set_first_seq(1);
-    frame.mutable_hide()->set_last_seq(1);
-  } else if (kind == "change_chat") {
-    frame.mutable_change_chat()->set_conversation(id.str());
-    frame.mutable_change_chat()->set_is_pinned(true);
-  } else if (kind == "ask_hidden") {
-    frame.mutable_ask_hidden()->set_conversation(id.str());
-  } else if (kind == "ask_receipts") {
-    frame.mutable_ask_receipts()->set_conversation(id.str());
-    frame.mutable_ask_receipts()->set_seq(2);
-  } else if (kind == "typing") {
-    frame.mutable_typing()->set_conversation(id.str());
-  } else if (kind == "call_signal") {
-    frame.mutable_call_signal()->set_conversation(id.str());
-    frame.mutable_call_signal()->set_device(1);
-  } else {
-    static const std::set<std::string> about_none = {"hello",      "lookup",      "ping",         "renew_device",
-                                                     "logout",     "watch",       "set_privacy",  "set_profile",
-                                                     "set_gate",   "ask_devices", "name_device",  "end_device",
-                                                     "add_device", "attention",   "get_settings", "set_setting"};
-    EXPECT_TRUE(about_none.contains(kind)) << "a new path: say here what a stranger hears on it";
-    return std::nullopt;
-  }
-  (void)somebody;
+  EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(
+      absl::StrCat("request_id: 50 ", kind, " { ", fields[kind], " }"), &frame));
   return frame;
 }
 
@@ -259,8 +228,8 @@ TEST(NodeGroup, a_stranger_hears_the_same_on_every_path_whether_the_group_exists
     t.change(1, create_group("Club", {t.beto.user}));
     t.say(2, "a secret");
     const SessionId carla = t.world.connect(t.carla);
-    const auto there = request_about(kind, t.club, t.beto.user);
-    const auto nowhere = request_about(kind, t.nowhere, t.beto.user);
+    const auto there = request_about(kind, t.club);
+    const auto nowhere = request_about(kind, t.nowhere);
     if (!there) continue;
     const std::string of_there = heard(t, carla, *there, t.club);
     EXPECT_EQ(of_there, heard(t, carla, *nowhere, t.nowhere)) << kind;
@@ -300,7 +269,7 @@ TEST(NodeGroup, who_was_removed_finds_nothing_of_later_on_any_path) {
     rename.mutable_edit()->set_title("Renamed");
     t.change(4, rename);
     const SessionId carla = t.world.connect(t.carla);
-    const auto frame = request_about(kind, t.club, t.beto.user);
+    const auto frame = request_about(kind, t.club);
     if (!frame) continue;
     (void)heard(t, carla, *frame, t.club);
     for (const client::ServerFrame& one : t.world.received(carla)) {
