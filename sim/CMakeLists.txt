@@ -1,50 +1,8 @@
 # The simulator: the production node and client core in a simulated world.
 #
-# It needs the core with the points of core/base/points.h in it. Where CHASQUI_POINTS is on, the core has them anyway.
-# Elsewhere the files that have points are compiled once more, for sim_core, which is linked whole and before the rest of
-# the core. chasqui-sim-plain has chasquid's core: that both give the same hashes shows that the points change nothing
-# while they are off. In both cases, a file that has a patch in mutants/ is compiled from its patched copy.
-include(mutants)
-set(rooms core_base core_wire core_client core_gateway core_replica core_shard core_fanout core_meta core_media core_api core_node core_restore core_backup core_identity)
-add_library(sim_core INTERFACE)
-if(CHASQUI_POINTS)
-  # Only the core gets other options, so the check build shares the other libraries with the release build through ccache.
-  foreach(room ${rooms})
-    chasqui_use_mutants(${room})
-    target_compile_definitions(${room} PRIVATE CHASQUI_SIMULATED=1)
-    get_target_property(options ${room} COMPILE_OPTIONS)
-    if(NOT -O0 IN_LIST options)
-      chasqui_warm(${room})
-    endif()
-  endforeach()
-  if(TARGET core_replica_test)  # Its tests switch single rules off (core/replica/rules.h).
-    set_property(TARGET core_replica core_replica_test APPEND PROPERTY COMPILE_DEFINITIONS CHASQUI_SLOW_ASSERTS=1)
-  endif()
-else()
-  set(with_points)
-  foreach(room ${rooms})
-    get_target_property(files ${room} SOURCES)
-    if(NOT files)  # CHASQUI_WITHOUT
-      continue()
-    endif()
-    foreach(file ${files})
-      chasqui_has_points(has_points ${file})
-      if(has_points)
-        list(APPEND with_points ${file})
-      endif()
-    endforeach()
-  endforeach()
-  add_library(sim_points STATIC ${with_points})
-  target_compile_definitions(sim_points PRIVATE CHASQUI_SIMULATED=1)
-  target_link_libraries(sim_points PUBLIC ${rooms} PRIVATE chasqui_warnings)
-  target_compile_options(sim_points PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)  # as for core_api
-  chasqui_unity(sim_points)
-  chasqui_use_mutants(sim_points)
-  # The first definition counts. The second comes along if the linker finds some template there that it looks for.
-  target_link_options(sim_core INTERFACE LINKER:--allow-multiple-definition)
-  target_link_libraries(sim_core INTERFACE $<LINK_LIBRARY:WHOLE_ARCHIVE,sim_points>)
-endif()
-target_link_libraries(sim_core INTERFACE ${rooms})
+# It links sim_core, the core with points. chasqui-sim-plain has chasquid's core: that both give the same hashes shows
+# that the points change nothing while they are off.
+include(points)
 
 # The page of `run --html`, and the table of invariants that `why` quotes, as text in the program.
 set(film "// Written by CMake.\n#include <string_view>\n\nnamespace chasqui::sim {\n")
@@ -84,11 +42,8 @@ chasqui_unity(sim_cli)
 chasqui_program(chasqui-sim SOURCES main.cc DEPS sim_cli sim sim_core)
 chasqui_program(chasqui-sim-plain SOURCES main.cc DEPS sim_cli sim core_node core_client core_meta core_restore core_backup)
 chasqui_warm(sim_cli chasqui-sim chasqui-sim-plain)
-if(CHASQUI_POINTS)
-  chasqui_link_first(chasqui-sim core_node core_shard core_client core_gateway core_replica sim proto)
-else()
-  chasqui_link_first(chasqui-sim sim_points sim proto)
-endif()
+list(SUBLIST points_libraries 0 5 hottest)
+chasqui_link_first(chasqui-sim ${hottest} sim proto)
 if(NOT CHASQUI_SANITIZE)
   target_link_libraries(chasqui-sim PRIVATE PkgConfig::JEMALLOC)  # docs/decisions/0015-jemalloc.md
 endif()
@@ -139,7 +94,7 @@ if(wanted AND NOT CHASQUI_POINTS)
     "${sim_program} hashes ${few} --seconds 20 --points-off"
     "$<TARGET_FILE:chasqui-sim-plain> hashes ${few} --seconds 20 --points-off")
   set_tests_properties(sim.pair_points_change_nothing_while_off PROPERTIES LABELS "release;sim" TIMEOUT 120)
-  set(libraries ${rooms} sim_points sim sim_spec)
+  set(libraries ${core_libraries} ${points_libraries} sim sim_spec)
   list(TRANSFORM libraries REPLACE "(.+)" "$<TARGET_FILE:\\1>")
   add_test(NAME checks.symbols COMMAND ${CMAKE_SOURCE_DIR}/ci/checks/symbols ${libraries})
   add_test(NAME checks.traces COMMAND ${CMAKE_SOURCE_DIR}/ci/checks/traces ${CMAKE_BINARY_DIR}/bin/chasquid ${sim_program})

@@ -1,5 +1,5 @@
 // Points of the core where the simulator looks in or bends what happens. In production they are nothing at all: only
-// the simulator's own build of the core defines CHASQUI_SIMULATED (sim/CMakeLists.txt), and CI greps that chasquid
+// the simulator's own build of the core defines CHASQUI_SIMULATED (cmake/points.cmake), and CI greps that chasquid
 // holds no trace of them. In .cc files only: a header with a point would be two headers.
 //
 //   CHASQUI_MARK("cursor_resent");             this rare branch ran; plans can aim a fault at it

@@ -1,8 +1,8 @@
 // The rules under which libraft 0.22.1 is used (consensus.md), each with a switch, so that a test can show that
 // without the rule the thing it prevents does happen.
 //
-// The switches exist in builds with slow assertions only (dev, fuzz). In a release build `RuleSwitches` is an empty
-// class whose members are compile-time constants: no branch and no byte is left of them.
+// The switches exist in builds with slow assertions only (check, dev, fuzz). In production `RuleSwitches` is an
+// empty class whose members are compile-time constants: no branch and no byte is left of them.
 //
 // Rules without a switch: 15 (one CHANGE per SUBMIT, alone) since RaftGroup::submit takes one entry, 17 (never SPARE,
 // never CATCH_UP) since neither can be said in a peer.Configuration, 22 (order) since links keep it.
