@@ -33,6 +33,7 @@ endfunction()
 chasqui_wanted(wanted release)
 if(wanted)
   set(seed_labels release sim)
+  chasqui_seeds(few_seeds seeds 8)  # for ./dev check quick
   chasqui_seeds(seeds seeds 50)
   chasqui_seeds(large large 3)
   chasqui_seeds(cells cells 6)

@@ -11,6 +11,7 @@ from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 EXTENDED = "ci/extended_tests.txt"
+OWN_BUILD = "ci/own_build_tests.txt"
 TEST_MACRO = re.compile(r"^(?:TYPED_TEST|TEST|RC_GTEST)\w*\(\s*(\w+),\s*(\w+)", re.MULTILINE)
 INCLUDE = re.compile(r'^#include "(.+)"', re.MULTILINE)
 
@@ -25,7 +26,12 @@ class Test:
     paths: tuple[str, ...]  # of its source, or of its CMakeLists.txt and its script
     is_slow: bool = False
     program: str = ""  # of a GoogleTest case
-    stands_for: tuple[str, ...] = ()  # In the check build, these are the presets in which `./dev test` has the test.
+    stands_for: tuple[str, ...] = ()  # In the check build, these are the presets that its labels select.
+
+    @property
+    def identity(self) -> tuple[str, str]:
+        """Is the same in every build that registers the test."""
+        return self.program, self.name.removeprefix(f"{self.preset}.")
 
 
 def list_ctest(preset: str) -> dict[str, Any]:
@@ -87,8 +93,8 @@ def read_catalog(preset: str) -> list[Test]:
     return tests
 
 
-class Tiers:
-    """Every test is in the first tier unless a pattern moves it, or its program or source, to the second."""
+class Patterns:
+    """Lines with a regular expression for the whole of PRESET/TEST, PRESET/PROGRAM or PRESET/SOURCE."""
 
     def __init__(self, text: str) -> None:
         self.patterns = [line for line in text.splitlines() if line and not line.startswith("#")]
@@ -98,20 +104,43 @@ class Tiers:
         names = (test.name, test.program, test.paths[0]) if test.program else (test.name,)
         return any(re.fullmatch(pattern, f"{test.preset}/{name}") for name in names)
 
-    def is_quick(self, test: Test) -> bool:
-        if test.stands_for:
-            return any(self.is_quick(dataclasses.replace(test, preset=preset, stands_for=())) for preset in test.stands_for)
-        return not test.is_slow and not any(self.matches(pattern, test) for pattern in self.patterns)
+    def __contains__(self, test: Test) -> bool:
+        return any(self.matches(pattern, test) for pattern in self.patterns)
 
     def unused_patterns(self, tests: list[Test]) -> list[str]:
         return [pattern for pattern in self.patterns if not any(self.matches(pattern, test) for test in tests)]
 
 
+class Tiers(Patterns):
+    """Every test is in the first tier unless a pattern moves it, or its program or source, to the second."""
+
+    def is_quick(self, test: Test) -> bool:
+        if test.stands_for:
+            return any(self.is_quick(dataclasses.replace(test, preset=preset, stands_for=())) for preset in test.stands_for)
+        return not test.is_slow and test not in self
+
+
+def first_tier(catalog: list[Test], tiers: Tiers, own_build: Patterns) -> list[Test]:
+    """Runs each test in the check build, unless that build lacks it or `own_build` lists it."""
+    in_check = {test.identity: test for test in catalog if test.preset == "check"}
+    others = [test for test in catalog if test.preset != "check"]
+    chosen = [test if test in own_build else in_check.get(test.identity, test) for test in others if tiers.is_quick(test)]
+    elsewhere = {test.identity for test in others}
+    chosen += [test for test in in_check.values() if test.identity not in elsewhere and tiers.is_quick(test)]
+    return list(dict.fromkeys(chosen))
+
+
+def both_tiers(catalog: list[Test], tiers: Tiers, own_build: Patterns) -> list[Test]:
+    """Adds the second tier in its own builds, and repeats the dev build's share of the first tier with sanitizers."""
+    added = [test for test in catalog if test.preset != "check" and not test.is_slow and (test.preset == "dev" or test in tiers)]
+    return list(dict.fromkeys(first_tier(catalog, tiers, own_build) + added))
+
+
 def one_build_each(tests: list[Test], tiers: Tiers) -> list[Test]:
-    """Of a test that several builds register, keeps the one that `./dev test` builds anyway."""
+    """Of a test that several builds register, keeps the one that is in the first tier."""
     chosen: dict[tuple[str, str], Test] = {}
     for test in sorted(tests, key=lambda one: (not tiers.is_quick(dataclasses.replace(one, name=one.program or one.name)), one.preset)):
-        chosen.setdefault((test.program, test.name.removeprefix(f"{test.preset}.")), test)
+        chosen.setdefault(test.identity, test)
     return list(chosen.values())
 
 

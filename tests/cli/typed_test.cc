@@ -204,7 +204,7 @@ TEST_F(TypedByPeople, a_long_pipe_says_how_long_it_takes) {
   ASSERT_TRUE(slow.start().ok());
   const std::string url = slow.endpoint().url();
   const std::string carla = folder.path() + "/carla";
-  const std::vector<std::string> program{CHASQUI_BIN_DIR "/chasqui", "--home", carla, "--server", url};
+  const std::vector<std::string> program{cli_path(), "--home", carla, "--server", url};
   const auto with = [&program](std::vector<std::string> rest) {
     rest.insert(rest.begin(), program.begin(), program.end());
     return rest;
@@ -257,7 +257,7 @@ TEST_F(TypedByPeople, the_authority_of_the_login_is_remembered) {
   ASSERT_TRUE(secure.start().ok());
   const std::string address = "127.0.0.1:" + secure.endpoint().port;
   const auto carla = [&](std::vector<std::string> rest) {
-    rest.insert(rest.begin(), {CHASQUI_BIN_DIR "/chasqui", "--home", folder.path() + "/carla", "--timeout", "5"});
+    rest.insert(rest.begin(), {cli_path(), "--home", folder.path() + "/carla", "--timeout", "5"});
     return run(rest);
   };
   const Ran made = carla({"--server", "https://" + address, "--ca-file", tls + "/cert.pem", "register", "carla",

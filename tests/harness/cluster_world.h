@@ -81,7 +81,7 @@ class ClusterWorld : public ::testing::Test {
   }
   [[nodiscard]] Ran chasqui(const std::string& who, const std::string& at, const std::vector<std::string>& rest,
                             const std::string& input = "") const {
-    std::vector<std::string> words{CHASQUI_BIN_DIR "/chasqui", "--home", folder.path() + "/" + who};
+    std::vector<std::string> words{cli_path(), "--home", folder.path() + "/" + who};
     if (!at.empty()) words.insert(words.end(), {"--server", at});
     words.insert(words.end(), rest.begin(), rest.end());
     return run(words, input);

@@ -95,9 +95,8 @@ TEST_F(Files, are_sent_and_saved_in_a_chat) {
   const Ran chat = chasqui("ana", {"chat", "beto"}, absl::StrCat("/file '", path("my llama.jpg"), "' on the way\n"));
   ASSERT_EQ(chat.exit_code, 0) << chat.err;
   ASSERT_FALSE(inbox("beto", 1).empty());
-  const Ran saved_here =
-      run({"/bin/sh", "-c",
-           "cd " + saved() + " && echo /save | " + CHASQUI_BIN_DIR "/chasqui --home " + home("beto") + " chat ana"});
+  const Ran saved_here = run(
+      {"/bin/sh", "-c", "cd " + saved() + " && echo /save | " + cli_path() + " --home " + home("beto") + " chat ana"});
   EXPECT_EQ(read(saved("my llama.jpg")), "\xff\xd8\xff a llama") << saved_here.out << saved_here.err;
   const Ran none = chasqui("ana", {"chat", "beto"}, "/file nowhere.jpg\n");
   EXPECT_NE((none.out + none.err).find("not sent: nowhere.jpg: "), std::string::npos) << none.out << none.err;

@@ -18,7 +18,7 @@ class OverTls : public ::testing::Test {
   [[nodiscard]] std::string path(const std::string& file) const { return folder.path() + "/" + file; }
   [[nodiscard]] Ran chasqui(const std::string& who, const std::string& scheme, std::vector<std::string> rest,
                             const std::string& input = "") const {
-    std::vector<std::string> words{bin("chasqui"), "--home", path(who), "--server",
+    std::vector<std::string> words{cli_path(), "--home", path(who), "--server",
                                    scheme + "127.0.0.1:" + server.endpoint().port};
     words.insert(words.end(), rest.begin(), rest.end());
     return run(words, input);
