@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A rolling upgrade of a cluster that uses a bucket, from format 16 or later. ./dev nightly released runs it."""
+"""A rolling upgrade of a cluster that uses a bucket, from the latest release. ./dev nightly released runs it."""
 
 import contextlib
 import pathlib

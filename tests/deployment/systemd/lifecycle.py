@@ -19,7 +19,7 @@ from collections.abc import Callable, Iterator
 from guest import booted_copy, create_root
 from pyharness import REPOSITORY
 from pyharness.waiting import wait_for
-from service import BACKUP_DELAY_S_MAX, Service, commands_under
+from service import Service, commands_under
 
 
 class Report:
@@ -41,15 +41,15 @@ class Report:
             print(f"ok: {name}", flush=True)
 
 
-def routine_step(service: Service, report: Report, name: str, action: Callable[[], object], lease_s: int = 0) -> None:
-    """`action` restarts the server, which must then continue as if nothing had happened. Its backup may wait `lease_s` longer."""
+def routine_step(service: Service, report: Report, name: str, action: Callable[[], object]) -> None:
+    """`action` restarts the server, which must then continue as if nothing had happened."""
     with report.check(name):
         began, invocation = time.time(), service.show("InvocationID")
         action()
         service.wait_until_ready()
         assert service.show("InvocationID") != invocation, "the service has not restarted"
         with report.check(f"{name}: the backup continues promptly"):
-            service.check_backup_is_prompt(BACKUP_DELAY_S_MAX + lease_s)
+            service.check_backup_is_prompt()
         with report.check(f"{name}: the messages survive"):
             service.check_chat()
         with report.check(f"{name}: the sandbox is in force"):
@@ -124,8 +124,7 @@ def upgraded_server(service: Service, report: Report) -> None:
     service.follow("backup.md", "Copy the data directory")
     service.check_chat()
     service.wait_for_backup()
-    # Under its unit, version 0.3.0 leaves a lease that cannot be told from that of a running copy.
-    routine_step(service, report, "upgrade", lambda: upgrade(service), lease_s=30)
+    routine_step(service, report, "upgrade", lambda: upgrade(service))
     with report.check("a restore brings back the messages of both versions"):
         service.wait_for_backup()
         restore(service)

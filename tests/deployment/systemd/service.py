@@ -11,7 +11,7 @@ from pyharness.manual import Page
 from pyharness.waiting import wait_for
 
 # A healthy server archives every 15 s. A server that waits for a lease needs two such intervals.
-BACKUP_DELAY_S_MAX = 20
+_BACKUP_DELAY_S_MAX = 20
 _PRIORITY_WARNING = 4
 _CAP_NET_BIND_SERVICE = f"{1 << 10:016x}"
 _PASSWORD = "--password-file - <<<'a long password'"
@@ -87,10 +87,10 @@ class Service:
         wait_for("the backup continues", is_covered, 180)
         return time.time() - began
 
-    def check_backup_is_prompt(self, limit_s: int) -> None:
+    def check_backup_is_prompt(self) -> None:
         delay_s = self.wait_for_backup()
         print(f"The backup continued after {delay_s:.0f} s.", flush=True)
-        assert delay_s <= limit_s, f"the backup continued after {delay_s:.0f} s, but the limit is {limit_s} s"
+        assert delay_s <= _BACKUP_DELAY_S_MAX, f"the backup continued after {delay_s:.0f} s, but the limit is {_BACKUP_DELAY_S_MAX} s"
 
     def check_journal(self, since: float) -> None:
         """Neither the server nor systemd has warned about the unit since that Unix time."""
