@@ -9,7 +9,7 @@ import time
 from pyharness.backup_site import backup_site, objects, reasons, timestamp
 from pyharness.deployment import flip_bit
 from pyharness.processes import running
-from pyharness.scenarios import main, manual_scenario, scenario
+from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for
 
 
@@ -182,42 +182,6 @@ def wrong_clock(site):
     assert "warnings" not in site.restore("--at", point)
     assert site.read("beto") == ["before", "tomorrow", "corrected"]
     assert site.read("beto", "ana") == ["the last one in its conversation"]
-
-
-@manual_scenario
-def upgrade(site, released: pathlib.Path):
-    """Three nodes of the release with format 9 are upgraded one by one."""
-    current, site.programs = site.programs, released
-    site.founders = 3
-    site.archive_continuously()
-    site.start_with_users()
-    site.send_file("old.bin")
-    site.wait_for_archive()
-    site.programs, site.environment = current, {"CHASQUID_NODE_CONFIRM_UPGRADES": "true"}
-    for node in site.nodes:
-        site.restart(node)
-        site.send("ana", "team", f"after node {node}")
-        site.wait_for_archive()
-
-    def old(*arguments, code):
-        return site.run(released / "chasqui", "backup", *arguments, code=code)
-
-    assert not objects("*/archive/**/*")
-    old("verify", *site.source, code=0)
-    old("restore", *site.source, "--data-dir", "by the old version", code=0)
-    wait_for("the upgrade is finalized", lambda: site.cluster(1, "upgrade", code=None).returncode == 0)
-    site.send("ana", "team", "finalized")
-    site.wait_for_archive()
-    site.stop(*site.nodes)
-    stored = objects("**/*")
-    assert objects("*/archive/**/*") and site.states() == ["verified"]
-    for command in (("list",), ("verify",), ("prune", "--keep-days", 0), ("restore", "--data-dir", "refused")):
-        assert "newer format" in old(*command, *site.source, code=1).stderr
-    assert objects("**/*") == stored
-    site.extra_config, site.environment = "", {}
-    site.restore()
-    assert site.read("beto") == ["after node 1", "after node 2", "after node 3", "finalized"]
-    assert site.intact_files() == ["old.bin"]
 
 
 if __name__ == "__main__":

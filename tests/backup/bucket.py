@@ -141,38 +141,6 @@ def version_limit(site):
 
 
 @manual_scenario
-def rollback(site, released: pathlib.Path):
-    """Version 0.2.0 reads and continues an archive with a refused head and with entries that wait for a file."""
-    current, site.programs, site.shards, site.founders = site.programs, released, 1, 3
-    with bucket(site) as proxy:
-        site.extra_config += f'[media]\nobject_store = "http://{proxy.address}/media"\n'
-        site.extra_config += 'object_store_keys = "s3.keys"\ndirect_transfers = true\n'
-        site.start_with_users()
-        site.wait_for_archive()
-        site.programs, site.environment = current, {"CHASQUID_NODE_CONFIRM_UPGRADES": "true"}
-        site.restart(*site.nodes)
-        site.wait_for_archive()
-        heads = {path for method, path in proxy.forwarded if "/head-" in path}
-        proxy.inject = lambda method, path: "/backups" in path and (400, "")
-        site.send_file("waiting.bin", 100_000)
-        proxy.inject = lambda method, path: (path.startswith("/media") or (method == "PUT" and path in heads)) and (400, "")
-        site.send("ana", "team", "during")
-        wait_for("the point waits", lambda: reasons(site.listed()) == {"unreadable_attachment", "not_archived"})
-        site.stop(*site.nodes)
-        point = site.listed()["recovery_point"]
-
-        site.programs = released
-        assert site.backup("verify")["recovery_point"] == site.backup("restore", "--data-dir", "old")["recovery_point"] == point
-        proxy.inject = lambda method, path: None
-        site.start_all()
-        site.wait_until_healthy()
-        assert site.states() == ["verified"]
-        site.extra_config = ""
-        site.restore()
-        assert (site.read("beto"), site.intact_files()) == (["during"], ["waiting.bin"])
-
-
-@manual_scenario
 def objects_per_day(site, rounds: int = 140):
     """Every shard has new entries in every round. A round of one second stands for the default interval."""
     site.founders, site.shards = 3, 64

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Devices that hold the only copy of expired messages, while the server goes back in time.
 
-Each scenario takes the folder of another `chasqui` program, so that ./dev nightly released can run it with every release.
+Each scenario takes the folder of another `chasqui` program, so that ./dev nightly released can run it with the latest release.
 """
 
 import pathlib
@@ -141,7 +141,7 @@ def device_returns_after_the_retention_period(site, client: pathlib.Path = None)
     assert "missed" not in shown and "<kept 1 to beto>" not in shown and "carla" in shown, shown
     device.run("reply", "ana", 1, "an answer")
     assert site.objects("ana", "history", "beto")[-1]["text"] == "an answer"
-    for conversation in ("ana", site.group):  # The first release does not find a group by its title.
+    for conversation in CHATS:
         assert "<new 0" in device.run("history", conversation)
     Device(site, "new", client).assert_shows(["<new 0 to beto>", "<new 0 to team>"])
 

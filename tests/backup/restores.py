@@ -6,7 +6,7 @@ import shutil
 
 from pyharness.backup_site import backup_site, timestamp
 from pyharness.deployment import PASSWORD
-from pyharness.scenarios import main, manual_scenario, scenario
+from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for
 
 
@@ -71,30 +71,6 @@ def copied_directory(site):
         site.start_all()
 
     lose_messages(site, roll_back, "a")
-
-
-@manual_scenario
-def released_client(site, released: pathlib.Path):
-    old = {"program": released / "chasqui"}
-    site.start_with_users()
-    site.cli("old", "login", "beto", *PASSWORD, **old)
-    site.send("ana", "beto", "kept")
-    site.backup("create")
-    site.send("ana", "beto", "lost 1", "lost 2")
-    assert "lost 2" in site.cli("old", "inbox", **old).stdout
-    site.stop(1)
-    site.cli("old", "--timeout", 1, "chat", "ana", text="unsent\n", code=None, **old)
-    site.restore()
-    new = [f"new {number}" for number in range(5)]
-    site.send("ana", "beto", *new)
-    refused = site.cli("old", "inbox", code=1, **old)
-    assert refused.stdout == "" and "UNAUTHENTICATED" in refused.stderr, refused
-    site.cli("again", "login", "beto", *PASSWORD, **old)
-    assert new[0] in site.cli("again", "history", "ana", **old).stdout
-
-    site.send("old", "ana", "upgraded")
-    assert site.inbox("old", new[-1])[0][:5] == new
-    assert site.read("ana", "beto") == ["kept", *new, "unsent", "upgraded"]
 
 
 @scenario

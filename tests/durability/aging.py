@@ -17,7 +17,7 @@ import time
 from pyharness.metered_site import MeteredSite, copy_store
 from pyharness.object_store import has_bucket, minio
 from pyharness.proxy import Proxy
-from pyharness.scenarios import main, manual_scenario, scenario
+from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for
 
 MB = 1_000_000
@@ -136,38 +136,6 @@ def attachments_move_to_another_bucket(deploy):
         site.cluster(1, "verify")
         assert_readable(site, files, node=2)
         assert not sizes_in(f"{url}/media")
-
-
-@manual_scenario
-def markers_migrate_under_kills(deploy, old: pathlib.Path, count: int = 600):
-    """`old` has the programs of version 0.3.0. ./dev nightly released runs it."""
-    with deploy() as site, media_bucket(site):
-        new, site.programs = site.programs, old
-        site.start_with_users()
-        files = send_files(site, count)
-        wait_for("the old version has moved the files", lambda: not any(map(site.attachments, site.nodes)), 300)
-        assert len(local_files(site)) == 2 * 3 * count
-        site.programs = new
-        choose, kills = random.Random(1), 0
-        for node in site.nodes:
-            site.restart(node)
-        # A killed node replays its recent log, and writes markers for those files again, so not all can end at once.
-        unmigrated = set(site.nodes)
-        while unmigrated or kills < 12:
-            files |= send_files(site, 10, first=len(files)) if kills < 6 else {}
-            time.sleep(choose.uniform(0, 2.5))
-            unmigrated = {node for node in unmigrated if len(list(site.data(node).glob("files/*/*"))) > count}
-            node = choose.choice(site.nodes)
-            site.stop(node, how=signal.SIGKILL)
-            site.start(node)
-            site.wait_until_ready(*site.nodes)
-            kills += 1
-            assert kills < 100, "the migration does not end"
-        wait_for("no node keeps a file", lambda: not local_files(site), 120)
-        for node in site.nodes:
-            assert_readable(site, files, node)
-        site.cluster(1, "verify")
-        print(f"{len(files)} attachments are intact, and no marker is left after {kills} kills")
 
 
 @scenario

@@ -9,14 +9,12 @@ import json
 import os
 import pathlib
 import re
-import shutil
-import signal
 import time
 
 from pyharness.deployment import DAY
 from pyharness.live_chat import LiveChat, post_message, provision
-from pyharness.metered_site import MeteredSite, copy_store
-from pyharness.scenarios import main, manual_scenario, scenario
+from pyharness.metered_site import MeteredSite
+from pyharness.scenarios import main, scenario
 from pyharness.waiting import wait_for
 
 MB = 1_000_000
@@ -45,7 +43,7 @@ def files_with(site, node, text):
 
 def leave_node_3_behind(site, megabytes):
     """Node 3 keeps an outdated replica, and the others keep no log for it. Returns the users."""
-    usual, site.limits = site.limits, site.limits | ({"log_retention_ms": 1} if site.programs == site.own_programs else {})
+    usual, site.limits = site.limits, site.limits | {"log_retention_ms": 1}
     site.start_all()
     users = provision(site.server(1), 4, "user")
     fill(site, users, 1)
@@ -162,71 +160,5 @@ def moved_replica_frees_its_space(deploy):
         wait_for("node 3 has freed its space", lambda: site.table_bytes(3) < 8 * MB and not site.attachments(3), 60)
 
 
-@manual_scenario
-def interrupted_install_and_rollback(deploy, old: str):
-    """`old` has the programs of 0.3.0. They refuse a half-installed store, and open it once the installation has ended."""
-    with deploy(3) as site:
-        site.programs = site.root.joinpath(old).resolve()
-        users = leave_node_3_behind(site, 60)
-        released, site.programs = site.programs, site.own_programs
-        site.start(3)
-        intent = site.data(3) / "store/staging/INTENT"
-        while not intent.exists():
-            assert site.servers[3].is_running() and "snapshot_taken" not in site.log(3)
-        site.stop(3, how=signal.SIGKILL)
-        assert intent.exists()
-        site.check(3, 0)
-
-        site.programs = released
-        site.start(3)
-        assert site.servers.pop(3).process.wait(30) not in (0, 74) and "newer Chasqui" in site.log(3)
-        assert intent.exists() and not [*site.data(3).glob("store*/SUSPECT"), *site.data(3).glob("store*/DAMAGED")]
-        for site.programs in (site.own_programs, released):
-            site.start(3)
-            site.wait_until_replicated()
-            site.stop(3)
-        site.start(3)
-        fill(site, users, 1)
-        site.cluster(1, "verify")
-
-
-@manual_scenario
-def large_install_that_stops_0_3_0(deploy, old: str, megabytes: int = 4_000):
-    """`old` has the programs of 0.3.0. This version recovers the store that they leave, and then does their job from the same start."""
-    with deploy(3) as site:
-        site.disk_bytes_max, site.programs = 0, site.root.joinpath(old).resolve()
-        users = leave_node_3_behind(site, megabytes)
-        site.stop(1, 2)
-        for node in site.nodes:
-            copy_store(site.data(node), site.root / f"saved-{node}")
-        site.start(1, 2)
-        site.wait_until_ready(1, 2)
-        with LiveChat([site.address(1), site.address(2)], users):
-            for attempt in ("start", "restart"):
-                site.start(3)
-                code = site.servers[3].process.wait(900)
-                print(f"after its {attempt}, 0.3.0 exits with {code}: {site.log(3).splitlines()[-1]}", flush=True)
-                assert site.servers.pop(3) and code == 74
-            site.programs = site.own_programs
-            site.start(3)
-            site.wait_until_replicated(900)
-        print(f"this version has recovered that store: {dict(site.counters(3))}", flush=True)
-        site.stop(*site.nodes)
-        site.check(3, 0)
-
-        for node in site.nodes:
-            shutil.rmtree(site.data(node))
-            (site.root / f"saved-{node}").rename(site.data(node))
-        site.start(1, 2)
-        site.wait_until_ready(1, 2)
-        expect_smooth_install(site, users)
-
-
-class Site(MeteredSite):
-    def __init__(self, *arguments, **options):
-        super().__init__(*arguments, **options)
-        self.own_programs = self.programs
-
-
 if __name__ == "__main__":
-    main(Site.factory)
+    main(MeteredSite.factory)

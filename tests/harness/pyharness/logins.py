@@ -25,9 +25,9 @@ def totp_code(output: str, steps_ahead: int = 0) -> str:
 
 
 @contextlib.contextmanager
-def shown_link(site: Deployment, home: str, program: object = None) -> Iterator[tuple[subprocess.Popen[bytes], Any]]:
+def shown_link(site: Deployment, home: str) -> Iterator[tuple[subprocess.Popen[bytes], Any]]:
     """Runs `devices --link`, and yields the process and the object that it has printed."""
-    command = [program or site.programs / "chasqui", "--home", site.root / home, "--json", "devices", "--link"]
+    command = [site.programs / "chasqui", "--home", site.root / home, "--json", "devices", "--link"]
     with processes.running(command, stdout=subprocess.PIPE) as process:
         assert process.stdout is not None, "it was opened with a pipe"
         yield process, json.loads(process.stdout.readline())

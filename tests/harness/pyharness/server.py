@@ -1,4 +1,4 @@
-"""The launcher of chasquid. It passes only flags that every released version accepts."""
+"""The launcher of chasquid. It passes only flags that the latest release accepts too."""
 
 import json
 import os

@@ -330,11 +330,10 @@ async function measureReturn(context: BrowserContext, server: Server, writer: Wr
   );
 }
 
-// CHASQUI_OLD_MESSAGES lists other sizes, for a release that would take too long with these.
 async function measureOldAccounts(): Promise<void> {
   let smallest: Awaited<ReturnType<typeof measureOldAccount>> | undefined;
-  for (const size of (process.env['CHASQUI_OLD_MESSAGES'] ?? '50000,500000').split(',')) {
-    const costs = await measureOldAccount(Number(size));
+  for (const size of [50_000, 500_000]) {
+    const costs = await measureOldAccount(size);
     smallest ??= costs;
     for (const kind of ['undelivered', 'read'] as const) {
       const { bytes, cpuMs, elapsedMs } = costs[kind];

@@ -130,11 +130,10 @@ export class Visitor {
     return visitor;
   }
 
-  // Also accepts the labels of released pages, which released_record.ts drives.
   async register(handle: string): Promise<void> {
-    await this.page.getByLabel(/^(Username|Handle)$/).fill(handle);
+    await this.page.getByLabel('Username', { exact: true }).fill(handle);
     await this.page.getByLabel('Password').fill(password);
-    await this.page.getByRole('button', { name: /^(Sign up|Create account)$/ }).click();
+    await this.click('Sign up');
     await this.page.getByRole('searchbox').waitFor();
   }
   get field(): Locator {

@@ -36,7 +36,7 @@ try {
   await ana.page.locator('.paused', { hasText: 'Do not disturb' }).waitFor();
   await ana.click('Settings');
   await ana.page.getByRole('dialog').waitFor();
-  if (await ana.page.isVisible('[data-page]')) await ana.openSettings('privacy'); // Older releases have one page.
+  await ana.openSettings('privacy');
   await until(async () => (await ana.page.getByLabel('Who can add me to groups').inputValue()) === 'contacts');
   await ana.click('Close');
 

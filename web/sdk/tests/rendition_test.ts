@@ -1,6 +1,4 @@
 // The renditions of photos are kept, copied and erased with their message, and never make it fail.
-//
-// `./dev nightly released` sets CHASQUI_RELEASED_CLIENT to the command line of 0.3.0, which does not know renditions.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -12,7 +10,6 @@ import { programPath } from '../../../tests/harness/node/processes.mjs';
 import { until } from '../../../tests/harness/node/until.mjs';
 import { password, Server } from './server.js';
 
-const released = process.env['CHASQUI_RELEASED_CLIENT'];
 const indexes = Array.from({ length: 10 }, (_, i) => String(i));
 const [photos, renditions] = [indexes.map((i) => `photo ${i}`), indexes.map((i) => `small ${i}`)];
 let server: Server;
@@ -23,7 +20,7 @@ let toBeto: Conversation;
 // Beto uses the command line.
 function beto(...words: string[]): string {
   const options = ['--server', server.url, '--home', server.store('home-beto')];
-  return execFileSync(released ?? programPath('chasqui'), [...options, ...words], { encoding: 'utf8' });
+  return execFileSync(programPath('chasqui'), [...options, ...words], { encoding: 'utf8' });
 }
 function sendPhotos(conversation: Conversation): Promise<Message> {
   const files = indexes.map((i) => ({
@@ -78,7 +75,7 @@ test('the_command_line_forwards_and_recaptions_ten_photos', async () => {
   beto('forward', 'ana', String(sent.number), 'carla');
   const chat = await carla.conversation('beto');
   const copy = await lastOf(chat, 'ten');
-  const expected = [photos, released ? indexes.map(() => 'NOT_FOUND') : renditions];
+  const expected = [photos, renditions];
   assert.deepEqual(await contentsOf(copy), expected);
   beto('edit', 'carla', String(copy.number), 'from beto');
   assert.deepEqual(await contentsOf(await lastOf(chat, 'from beto')), expected);
