@@ -1,5 +1,7 @@
 // A cluster of real processes, too many for all to have links to all.
+#include <boost/json.hpp>
 #include <filesystem>
+#include <set>
 
 #include "tests/harness/cluster_world.h"
 
@@ -10,10 +12,15 @@ class LargeCluster : public ClusterWorld {
  protected:
   void SetUp() override { make(12); }
 
-  [[nodiscard]] Ran cluster(std::uint64_t node, std::vector<std::string> words) const {
-    words.insert(words.begin(), "cluster");
-    words.insert(words.end(), {"--data-dir", directory(node) + "/data"});
-    return chasqui("operator", "", words);
+  // Returns the nodes whose round trips this node measures with heartbeats.
+  [[nodiscard]] std::set<std::string> heartbeat_peers(std::uint64_t node) const {
+    boost::system::error_code error;
+    const boost::json::value all = boost::json::parse(stats(node), error);
+    std::set<std::string> peers;
+    if (const auto* round_trips = all.find_pointer("/peer_rtt_us", error)) {
+      for (const auto& peer : round_trips->as_object()) peers.emplace(peer.key());
+    }
+    return peers;
   }
   [[nodiscard]] bool says(std::uint64_t node, const std::string& words) const {
     return eventually([&] { return cluster(node, {"status"}).out.find(words) != std::string::npos; }, 60'000);
@@ -23,15 +30,16 @@ class LargeCluster : public ClusterWorld {
 // Of twelve, the neighbours of 12 are 1, 2, 6, 10 and 11.
 TEST_F(LargeCluster, people_talk_across_it_and_a_lost_disk_is_replaced_at_a_neighbour) {
   start_all();
-  // A slow start can open a link to any one node on demand, but not to all of them.
-  const auto is_connected = [&](int node) {
-    return log(4).find("node " + std::to_string(node) + " is connected") != std::string::npos;
-  };
-  EXPECT_FALSE(std::ranges::all_of(std::vector{9, 10, 11, 12}, is_connected)) << log(4);
-  EXPECT_TRUE(eventually([&] { return cluster(4, {"status"}).out.find("cannot be") == std::string::npos; }, 30'000));
+  for (std::uint64_t node = 1; node <= servers.size(); ++node) {  // A node listens before it is ready.
+    ASSERT_TRUE(eventually([&] { return stats(node).find("\"ready\":true") != std::string::npos; }, 60'000))
+        << log(node);
+  }
   register_user("ana", url(4));
   register_user("beto", url(9));
   ASSERT_EQ(chasqui("ana", "", {"send", "beto", "before"}).exit_code, 0);
+  // Links prove nothing here: during a slow start, a node opens one to every other node on demand.
+  const std::set<std::string> neighbours{"2", "3", "5", "6", "7", "8"};
+  EXPECT_TRUE(eventually([&] { return heartbeat_peers(4) == neighbours; }, 60'000)) << stats(4);
 
   kill_9(12);
   EXPECT_TRUE(says(4, "cannot be reached"));
