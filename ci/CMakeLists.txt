@@ -14,6 +14,7 @@ if(wanted)
   chasqui_check(workflows ${CMAKE_SOURCE_DIR}/ci/checks/workflows)
   set_tests_properties(checks.workflows PROPERTIES SKIP_RETURN_CODE 77)
   chasqui_check(run_tests ${CMAKE_SOURCE_DIR}/ci/run_tests_test.py)
+  chasqui_check(unlinted_files ${CMAKE_SOURCE_DIR}/ci/unlinted_files_test.py)
   chasqui_check(mutation ${CMAKE_SOURCE_DIR}/ci/mutation/measure_test.py)
 endif()
 

@@ -6,7 +6,8 @@ import subprocess
 import tempfile
 import unittest
 
-from test_catalog import Test, Tiers, cases_in, one_build_each, replaced_presets, test_numbers, tests_of_folder
+from test_catalog import (Patterns, Test, Tiers, both_tiers, cases_in, first_tier, one_build_each, replaced_presets, test_numbers,
+                          tests_of_folder)
 from test_report import read_results, summary
 
 
@@ -59,6 +60,30 @@ class Selection(unittest.TestCase):
                              discovered("Real/A.c/7"), discovered("FromMacro.x"), {"name": "script"}]}
         self.assertEqual(test_numbers(listing, catalog[:1], catalog), [1, 3, 5])
         self.assertEqual(test_numbers(listing, catalog[2:], catalog), [6])
+
+
+class Stages(unittest.TestCase):
+    tiers = Tiers("release/long\ndev/Both.*\ntsan/.*")
+    own_build = Patterns("release/kill\ndev/net_test")
+    catalog = [
+        *(Test(preset, name, (), ("x",)) for preset in ("check", "release") for name in ("chat", "kill", "long")),
+        *(case(preset, "Unit.a") for preset in ("check", "dev")),
+        *(case(preset, "Net.a", "net_test") for preset in ("check", "dev")),
+        case("check", "Both.a"), case("dev", "Both.a"), case("release", "release.Both.a"), case("tsan", "tsan.Unit.a"),
+        Test("dev", "fuzz", (), ("x",)), Test("release", "package", (), ("x",)), Test("check", "injected", (), ("x",)),
+        Test("check", "nightly", (), ("x",), is_slow=True), Test("dev", "nightly", (), ("x",), is_slow=True),
+    ]
+
+    def names(self, select):
+        return sorted(f"{test.preset}/{test.name}" for test in select(self.catalog, self.tiers, self.own_build))
+
+    def test_the_first_tier_runs_each_test_once_and_prefers_the_check_build(self):
+        self.assertEqual(self.names(first_tier), ["check/Both.a", "check/Unit.a", "check/chat", "check/injected", "dev/Net.a", "dev/fuzz",
+                                                  "release/kill", "release/package"])
+
+    def test_both_tiers_add_the_listed_tests_and_all_with_sanitizers(self):
+        added = ["dev/Both.a", "dev/Unit.a", "release/long", "tsan/tsan.Unit.a"]
+        self.assertEqual(self.names(both_tiers), sorted(self.names(first_tier) + added))
 
 
 class Report(unittest.TestCase):
