@@ -4,7 +4,7 @@
 #   system   the system's library (7.8.3 on Debian 12, for which storage/scan.cc has a workaround)
 #   PATH     a prefix that contains include/rocksdb/ and lib/librocksdb.a
 # The environment variable of the same name sets the default. Sanitizer builds use the system's library, so that
-# `./dev test` runs the storage tests against both. packaging/check_rocksdb keeps older versions out of packages and images.
+# `./dev test --all` runs the storage tests against both. packaging/check_rocksdb keeps older versions out of packages and images.
 
 # The newest conda-forge build that links with Debian 12's libstdc++. 10.9 and later need the one of GCC 14.
 set(rocksdb_version 10.2.1)

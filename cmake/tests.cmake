@@ -7,7 +7,7 @@
 #   threads      the dev build and the tsan build, where the names start with "tsan."
 #   slow         the same builds as without it, but only ./dev nightly runs the test
 # CHASQUI_TESTS selects a build's share: dev, release, threads, all (the check build) or none.
-# ci/extended_tests.txt defines the two tiers.
+# ci/extended_tests.txt defines the two tiers. The first runs in the check build, except for ci/own_build_tests.txt.
 
 add_custom_target(chasqui_tests)  # every test of this build, and what they run
 

@@ -35,8 +35,7 @@ jobs:
     timeout-minutes: 355
     runs-on: ubuntu-latest
     container:
-      # Debian 13 with Git. The steps that build old releases of Chasqui run on Debian 12.
-      image: buildpack-deps:${{ (matrix.steps == 'released' || matrix.steps == 'package' || matrix.steps == 'systemd') && 'bookworm' || 'trixie' }}-scm
+      image: buildpack-deps:trixie-scm # Debian 13 with Git
       options: --init --privileged # The tests create namespaces and mounts.
     steps:
       - uses: actions/checkout@v4

@@ -17,7 +17,7 @@ endif()
 
 chasqui_library(core_replica DEPS core_base proto raft_static absl::status absl::statusor absl::strings)
 
-# With sanitizers, the tests use libraft with its assertions if ci/build-raft-checked has built it, as ./dev test does.
+# With sanitizers, the tests use libraft with its assertions if ci/build-raft-checked has built it, as ./dev test --all does.
 # All of that archive comes first, so the linker takes nothing from the unchecked one.
 set(checked ${CMAKE_SOURCE_DIR}/build/raft-checked/libraft.a)
 if(TARGET core_replica_test AND EXISTS ${checked} AND CHASQUI_SANITIZE MATCHES address AND CHASQUI_RAFT STREQUAL debian)
