@@ -10,7 +10,7 @@ import { Server } from '../../sdk/tests/server.js';
 import { metrics, seriesOf, windowMs, withSample, type Sample } from '../src/admin/health/series.js';
 import { problemsOf, type Cluster, type Health, type Stats } from '../src/admin/health/status.js';
 import { ConsoleDriver, sendMessage } from './admin_driver.js';
-import { laptop, openBrowser, until, Visitor } from './people.js';
+import { intercept, laptop, openBrowser, until, Visitor } from './people.js';
 
 const nodes = await Server.createCluster({
   'node.shards': 8,
@@ -68,11 +68,11 @@ test('the_graphs_follow_the_traffic_of_each_node_that_responds', async () => {
   await admin.shows(/\d ms/, peak('Mean time to accept', 1));
 
   // Sends the next polls to another node, as a load balancer would.
-  await ana.page.route('**/v1/admin/health', async (route) =>
+  const stopRedirecting = await intercept(ana.page, '**/v1/admin/health', async (route) =>
     route.fulfill({ response: await route.fetch({ url: `${second.url}/v1/admin/health` }) }),
   );
   await admin.shows(/^0$/, peak('Messages accepted', 2));
-  await ana.page.unrouteAll({ behavior: 'wait' });
+  stopRedirecting();
   await ana.click('Pause updates');
   await peak('Free disk space', 2).scrollIntoViewIfNeeded();
   await admin.checkView('graphs');
@@ -118,11 +118,11 @@ test('rare_faults_are_explained', async () => {
 });
 
 test('the_recovery_point_and_its_problems_are_shown', async () => {
+  const stops: (() => void)[] = [];
   const respondWith = async (members: Partial<Cluster>): Promise<void> => {
     const { cluster, stats } = await health();
-    await ana.page.route('**/v1/admin/health', (route) =>
-      route.fulfill({ json: { cluster: { ...cluster, ...members }, stats } }),
-    );
+    const json = { cluster: { ...cluster, ...members }, stats };
+    stops.push(await intercept(ana.page, '**/v1/admin/health', (route) => route.fulfill({ json })));
   };
   await respondWith({ backup: { recovery_point: null }, warnings: [{ message: 'Shard 3 has no snapshot.' }] });
   await admin.shows('None is known', admin.fact('Recovery point'));
@@ -131,7 +131,7 @@ test('the_recovery_point_and_its_problems_are_shown', async () => {
   await admin.shows(/^21 seconds ago.*Mar.*2027/, admin.fact('Recovery point'));
   await ana.page.getByRole('heading', { level: 1 }).scrollIntoViewIfNeeded();
   await admin.checkView('recovery_point');
-  await ana.page.unrouteAll({ behavior: 'wait' });
+  for (const stop of stops) stop();
 });
 
 test('a_setting_that_differs_on_another_node_is_named', async () => {

@@ -8,7 +8,7 @@ import type { Locator, Page } from 'playwright-core';
 import { freePort } from '../../../tests/harness/node/free_port.mjs';
 import { end, run, start } from '../../../tests/harness/node/processes.mjs';
 import { Server } from '../../sdk/tests/server.js';
-import { openBrowser, until } from './people.js';
+import { intercept, openBrowser, until } from './people.js';
 
 const port = String(await freePort());
 const shopUrl = `http://127.0.0.1:${port}`;
@@ -131,12 +131,12 @@ test('a_renewal_survives_failures_and_does_not_interrupt_typing', async () => {
   await shows(page, 'About my refund');
   await page.getByText('No connection').waitFor({ state: 'hidden' }); // The stored messages appear before it connects.
   await field(page).pressSequentially('still ');
-  await page.route(/chat-login/, (route) => route.fulfill({ status: 502 }));
+  const allowLogins = await intercept(page, /chat-login/, (route) => route.fulfill({ status: 502 }));
   await page.route(/chat-login/, (route) => route.abort(), { times: 1 });
   await page.getByText('No connection').waitFor();
   await page.keyboard.type('here\nand ');
   await hasTick(page, 'still here', 'sending');
-  await page.unrouteAll();
+  allowLogins();
   await hasTick(page, 'still here', 'accepted');
   await page.keyboard.type('typing');
   assert.equal(await field(page).inputValue(), 'and typing');

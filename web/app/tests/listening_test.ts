@@ -8,7 +8,7 @@ import { takeAlerts } from './alert_probe.js';
 import { ana, page, press, scene, sendVoice, uses } from './audio_fixture.js';
 import { video } from './media_files.js';
 import { mediaUse, pressMediaKey } from './media_probe.js';
-import { until } from './people.js';
+import { intercept, until } from './people.js';
 import { checkScreens } from './screens.js';
 
 const bar = page.locator('.player-bar');
@@ -22,6 +22,16 @@ async function openGroup(title: string): Promise<Group> {
   const group = await scene.beto.createGroup({ title, members: ['ana'] });
   await scene.open(title);
   return group;
+}
+
+// Sets the browser's preference, which the page follows.
+function setSavingData(saveData: boolean): Promise<void> {
+  return page.evaluate(
+    (value) => {
+      Object.defineProperty(navigator, 'connection', { value, configurable: true });
+    },
+    { saveData },
+  );
 }
 
 async function playAndLeave(): Promise<void> {
@@ -95,15 +105,23 @@ test('a_message_stops_when_it_is_deleted_or_its_chat_is_cleared', async () => {
 });
 
 test('a_failed_download_is_reported_and_the_message_stays_unheard', async () => {
-  await page.route('**/v1/files/**', (route) => route.fulfill({ status: 403 }));
-  await sendVoice(await openGroup('Tunnel'));
-  await press(notes, 'Play');
-  await ana.reads('Can’t download the audio');
-  assert.equal(await unheard.count(), 1);
-  await page.unrouteAll({ behavior: 'wait' });
-  await press(notes, 'Play');
-  await uses('audio');
-  await press(notes, 'Pause');
+  // With the data saver, only Play downloads the file. Without it, the row does too, and retries in the background.
+  // Play shares the row's download, and moves when the row's Retry button comes or goes, so the test waits for both.
+  for (const isSaving of [true, false]) {
+    await setSavingData(isSaving);
+    const allowDownloads = await intercept(page, '**/v1/files/**', (route) => route.fulfill({ status: 403 }));
+    await sendVoice(await openGroup(isSaving ? 'Tunnel' : 'Cellar'));
+    if (!isSaving) await notes.getByRole('button', { name: 'Download failed. Retry' }).waitFor();
+    await press(notes, 'Play');
+    await ana.reads('Can’t download the audio');
+    assert.equal(await unheard.count(), 1);
+    await page.locator('.notice').dispatchEvent('click'); // The next round must show its own notice.
+    allowDownloads();
+    if (!isSaving) await notes.locator('audio[src]').waitFor({ state: 'attached' });
+    await press(notes, 'Play');
+    await uses('audio');
+    await press(notes, 'Pause');
+  }
 });
 
 test('videos_previews_alerts_and_other_tabs_take_turns', async () => {

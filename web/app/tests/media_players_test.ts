@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { hasWidth, MediaChat, stateOf } from './media_chat.js';
 import { photo, recording, video } from './media_files.js';
 import { mediaUse } from './media_probe.js';
-import { laptop, until } from './people.js';
+import { intercept, laptop, until } from './people.js';
 
 const chat = new MediaChat({ ...laptop, hasTouch: true });
 const voice = { data: recording(100, 'gt(t,50)'), name: 'Nota de voz.webm', type: 'audio/webm' };
@@ -77,7 +77,7 @@ test('a_failed_download_recovers_without_a_reload', async () => {
   const page = await chat.open('Tunnel');
   let wasAvatarRefused = false;
   // The SDK does not retry this status, so the page must.
-  await page.route('**/v1/files/**', async (route) => {
+  const allowDownloads = await intercept(page, '**/v1/files/**', async (route) => {
     await route.fulfill({ status: 403 });
     wasAvatarRefused ||= route.request().url().includes('/0/');
   });
@@ -85,7 +85,7 @@ test('a_failed_download_recovers_without_a_reload', async () => {
   await chat.group.edit({ picture: new Blob([new Uint8Array(image)]) });
   await page.getByRole('button', { name: 'Download failed. Retry' }).waitFor();
   await until(() => wasAvatarRefused);
-  await page.unrouteAll({ behavior: 'wait' });
+  allowDownloads();
   await until(() => hasWidth(page.locator('.picture img'), 480));
   await until(() => hasWidth(page.locator('.head .avatar img'), 192));
 });

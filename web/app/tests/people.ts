@@ -12,6 +12,7 @@ import {
   type BrowserContextOptions,
   type Locator,
   type Page,
+  type Route,
 } from 'playwright-core';
 
 import { until as untilWithin } from '../../../tests/harness/node/until.mjs';
@@ -40,6 +41,22 @@ export function until<T>(look: () => T | false | undefined | Promise<T | false |
 
 export function openBrowser(): Promise<Browser> {
   return chromium.launch(chromiumOptions);
+}
+
+// Passes the matching requests to `handler` until the returned function is called.
+//
+// Use this instead of page.unroute() while the page polls or retries. Removing the last route turns interception off,
+// and Chromium 150 then never completes a request that it has just begun to intercept.
+export async function intercept(
+  page: Page,
+  url: string | RegExp,
+  handler: (route: Route) => Promise<void>,
+): Promise<() => void> {
+  let isActive = true;
+  await page.route(url, (route) => (isActive ? handler(route) : route.fallback()));
+  return () => {
+    isActive = false;
+  };
 }
 
 export interface FirstVisit {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 
 import { Server } from '../../sdk/tests/server.js';
-import { laptop, openBrowser, until, Visitor } from './people.js';
+import { intercept, laptop, openBrowser, until, Visitor } from './people.js';
 
 const [server, browser] = await Promise.all([Server.start(), openBrowser()]);
 after(async () => {
@@ -12,12 +12,12 @@ after(async () => {
 });
 
 // Returns a visitor whose requests for the style sheet fail until `release` is called.
-async function arriveWithoutStyles(): Promise<{ ana: Visitor; release: () => Promise<void> }> {
+async function arriveWithoutStyles(): Promise<{ ana: Visitor; release: () => void }> {
   const ana = await Visitor.arrive(browser, 'about:blank', { ...laptop, serviceWorkers: 'block' });
-  await ana.page.route('**/style-*.css', (route) => route.fulfill({ status: 503 }));
+  const release = await intercept(ana.page, '**/style-*.css', (route) => route.fulfill({ status: 503 }));
   await Promise.all([ana.page.waitForResponse('**/style-*.css'), ana.page.goto(server.url)]);
   await ana.page.getByLabel('Username').waitFor();
-  return { ana, release: () => ana.page.unroute('**/style-*.css') };
+  return { ana, release };
 }
 
 // Runs in the page.
@@ -34,7 +34,7 @@ function computedStyles(): string[] {
 test('the_login_does_not_change_when_the_other_styles_arrive', async () => {
   const { ana, release } = await arriveWithoutStyles();
   const before = new Set(await ana.page.evaluate(computedStyles));
-  await release();
+  release();
   await until(() => ana.page.evaluate(() => document.styleSheets.length === 2));
   const changed = (await ana.page.evaluate(computedStyles)).filter((line) => !before.has(line));
   assert.deepEqual(changed, [], 'move these rules to base.css');
@@ -46,7 +46,7 @@ test('the_chats_wait_for_their_styles', async () => {
   const registered = ana.register('ana');
   await ana.page.locator('.welcome').waitFor({ state: 'detached' });
   assert.equal(await ana.page.locator('.chats').count(), 0);
-  await release();
+  release();
   await registered;
 });
 
