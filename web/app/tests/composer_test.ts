@@ -132,11 +132,13 @@ test('a_rejected_message_a_poll_and_a_draft_to_somebody_new_survive_reloads', as
   await page.goto('about:blank');
   await page.context().setOffline(false);
   await page.goto(server.url);
+  await page.locator('.refusals').waitFor(); // It moves the rows below it, which would lose a click in progress.
   await scene.row('Not sent').click();
   await page.getByText('You are no longer a member of this group.').waitFor();
   assert.equal(await ana.field.count(), 0);
   await ana.isAccessible('an unsent message', '.unsent');
   await scene.choir.add('ana');
+  await ana.field.waitFor(); // The composer moves the buttons above it.
   await ana.click('Move to draft');
   await ana.click('Send');
   assert.equal((await scene.betoGets('too late')).files[0]?.name, 'score.txt');
