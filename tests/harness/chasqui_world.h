@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/harness/cli_path.h"
 #include "tests/harness/program.h"
 #include "tests/harness/server_process.h"
 

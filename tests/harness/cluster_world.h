@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "tests/harness/cli_path.h"
 #include "tests/harness/program.h"
 #include "tests/harness/server_process.h"
 

@@ -18,12 +18,6 @@
 
 namespace chasqui::e2e {
 
-// Returns the path of `chasqui`. `./dev test` sets CHASQUI_TEST_CLI to its build with sanitizers.
-inline std::string cli_path() {
-  const char* path = std::getenv("CHASQUI_TEST_CLI");
-  return path != nullptr ? path : CHASQUI_BIN_DIR "/chasqui";
-}
-
 class Program {
  public:
   enum class Terminal { No, Yes };
