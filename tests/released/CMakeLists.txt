@@ -3,13 +3,14 @@
 chasqui_wanted(wanted released release)
 if(wanted)
   chasqui_needs(chasquid chasqui)
-  foreach(case usage kept commands killed frames cluster restored continued bucket recovered)
+  foreach(case usage kept commands killed unfinalized frames cluster restored continued bucket recovered)
     add_test(NAME released.${case} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check ${CMAKE_BINARY_DIR}/bin ${case}
       WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
     set_tests_properties(released.${case} PROPERTIES LABELS "release;released" TIMEOUT 300)
   endforeach()
   set_tests_properties(released.bucket released.recovered PROPERTIES SKIP_RETURN_CODE 77)  # without MinIO
-  set_tests_properties(released.cluster released.bucket released.recovered PROPERTIES RESOURCE_LOCK released_peer_addresses)
+  set_tests_properties(released.killed released.unfinalized released.cluster released.bucket released.recovered
+    PROPERTIES RESOURCE_LOCK released_peer_addresses)
 endif()
 # The same of their logs, without any program.
 if(TARGET storage AND TARGET core_shard AND TARGET shard_model)

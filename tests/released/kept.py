@@ -12,15 +12,18 @@ import world
 LEFT_OUT = {"listen", "admin", "lock", "LOCK", "LOG", "socket", "ballast", "BALLAST", "metrics"}
 OF_A_RUN = {"homes", "address", "released"}  # names of places that are others each time
 
-# The archive that each case opens, and the transcript that creates each archive.
-ARCHIVES = {
-    "kept": "kept", "commands": "kept", "frames": "kept", "killed": "killed", "cluster": "cluster", "sdk": "sdk",
-    "restored": "backup", "continued": "backup", "bucket": "bucket", "recovered": "recovered",
-}
-STORIES = {
-    "story": "kept", "cluster_story": "cluster", "sdk_story": "sdk", "backup_story": "backup",
-    "bucket_story": "bucket", "recovered_story": "recovered",
-}
+# NAME_story.txt creates NAME.tar.xz, which NAME.txt and NAME.VARIANT.txt open. These transcripts are the exceptions.
+ARCHIVES = {"story": "kept", "commands": "kept", "frames": "kept", "restored": "backup", "continued": "backup", "usage": None}
+
+
+def is_story(path: pathlib.Path) -> bool:
+    return path.stem == "story" or path.stem.endswith("_story")
+
+
+def archive_of(path: pathlib.Path) -> pathlib.Path | None:
+    """The archive that this transcript creates or opens."""
+    name = ARCHIVES.get(path.stem, path.stem.partition(".")[0].removesuffix("_story"))
+    return path.with_name(f"{name}.tar.xz") if name else None
 
 
 def pack(archive: pathlib.Path, people: world.World, folders: list[str]) -> None:
@@ -37,10 +40,10 @@ def pack(archive: pathlib.Path, people: world.World, folders: list[str]) -> None
     archive.with_name(archive.name.replace(".tar.xz", ".json")).write_text(text + "\n")
 
 
-def unpack(archive: pathlib.Path, people: world.World) -> int:
+def unpack(archive: pathlib.Path, people: world.World, folder: pathlib.Path | None = None) -> int:
     """Returns when it was packed, in ms: what has a later time happened to this copy of it."""
     with tarfile.open(archive) as tar:
-        tar.extractall(people.folder)
+        tar.extractall(folder or people.folder)
     said = json.loads(archive.with_name(archive.name.replace(".tar.xz", ".json")).read_text())
     people.names.update(said["names"])
     people.kept_ms = int(said["kept_ms"])
