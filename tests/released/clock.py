@@ -15,10 +15,12 @@ SHIFT_SOURCE = REPOSITORY / "tests/harness/preload/shifted_clock.cc"
 TOTP_STEP_S = 30
 
 
-def environment_at(time_ms: int, folder: pathlib.Path) -> dict[str, str]:
-    """Returns the variables that start a program's clock at `time_ms`. Released programs come without the library."""
-    library = folder / "libshifted_clock.so"
-    subprocess.run(["c++", "-shared", "-fPIC", "-o", str(library), str(SHIFT_SOURCE)], check=True)
+def environment_at(time_ms: int, programs: pathlib.Path, folder: pathlib.Path) -> dict[str, str]:
+    """Returns the variables that start a program's clock at `time_ms`. Builds the library if `programs` lacks it."""
+    library = programs / "libshifted_clock.so"
+    if not library.exists():
+        library = folder / library.name
+        subprocess.run(["c++", "-shared", "-fPIC", "-o", str(library), str(SHIFT_SOURCE)], check=True)
     own_shift_s = int(os.environ.get("CHASQUI_CLOCK_SHIFT_S", "0"))
     shift_s = int(time_ms / 1000 - time.time()) + own_shift_s
     return {"LD_PRELOAD": str(library), "CHASQUI_CLOCK_SHIFT_S": str(shift_s)}

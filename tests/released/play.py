@@ -8,6 +8,7 @@ import dataclasses
 import itertools
 import time
 
+import replay
 import same
 import transcript
 import world
@@ -40,7 +41,9 @@ def check(people: world.World, steps: list[transcript.Step], kept_ms: int = 0) -
     findings: list[str] = []
     for step in steps:
         patience_s = ANSWER_AFTER_FINDING_S_MAX if findings else ANSWER_S_MAX
-        if found := _differences(people, step, kept_ms, patience_s):
+        if step.who == "device":
+            findings += replay.check(people.server.address, [step], kept_ms)
+        elif found := _differences(people, step, kept_ms, patience_s):
             findings += [step.prompt(), *(f"  {one}" for one in found)]
         if len(findings) > 40:
             return [*findings, "and perhaps more: not looked at"]

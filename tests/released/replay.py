@@ -125,7 +125,6 @@ def _sessions_open_first(recorded: list[frames.Frame]) -> Iterator[frames.Frame]
             yield answer
 
 
-
 def _settled(frame: frames.Frame) -> dict[str, Any]:
     """Without what a Hello is told of the moment, which conversations have changed, and of the program's version."""
     said = frames.decode(frame)

@@ -1,9 +1,11 @@
-"""SDK steps: sdk$ PROGRAM.ts ACTION
+"""SDK steps: sdk$ PROGRAM.ts ACTION [NODE_FLAG...]
 
 Compiles the program against the type declarations of an SDK package, then runs `PROGRAM ACTION STORE SERVER_URL`.
+The variable SQLITE_PROCESS names a script with which the program can run SQL, because Node.js 20 has no SQLite.
 """
 
 import json
+import os
 import pathlib
 import shutil
 import subprocess
@@ -14,15 +16,16 @@ RUN_S_MAX = 90
 
 
 def run(package: pathlib.Path, folder: pathlib.Path, address: str, arguments: list[str]) -> list[str]:
-    source, action = arguments
-    project, store, url = folder / "project", folder / "bot", f"http://{address}"
+    source, action, *node_flags = arguments
+    project, store, url = folder / f"project_{pathlib.Path(source).stem}", folder / "bot", f"http://{address}"
     if not project.exists():
         _compile(package, pathlib.Path(source), project)
     login = store / "login.json"
     if login.exists():  # the server has another port in each run
         login.write_text(json.dumps(json.loads(login.read_text()) | {"servers": [url]}, separators=(",", ":")) + "\n")
-    command = ["node", str(project / "program.mjs"), action, str(store), url]
-    result = subprocess.run(command, stdout=subprocess.PIPE, encoding="utf-8", timeout=RUN_S_MAX, check=False)
+    command = ["node", *node_flags, str(project / "program.mjs"), action, str(store), url]
+    environment = os.environ | {"SQLITE_PROCESS": str(CURRENT / "tests/sqlite_process.py")}
+    result = subprocess.run(command, env=environment, stdout=subprocess.PIPE, encoding="utf-8", timeout=RUN_S_MAX, check=False)
     return result.stdout.splitlines() + ([f"exit {result.returncode}"] if result.returncode else [])
 
 
@@ -32,7 +35,8 @@ def _compile(package: pathlib.Path, source: pathlib.Path, project: pathlib.Path)
     modules = project / "node_modules"
     (modules / "@chasqui").mkdir(parents=True)
     (modules / "@chasqui/client").symlink_to(package.resolve())
-    (modules / "@types").symlink_to(WEB / "node_modules/@types")
+    for name in ("@types", "ws"):
+        (modules / name).symlink_to(WEB / "node_modules" / name)
     shutil.copy(source, project / "program.mts")
     flags = ["--strict", "--skipLibCheck", "--target", "ES2022", "--module", "NodeNext", "--types", "node"]
     command = [str(WEB / "node_modules/.bin/tsc"), *flags, "program.mts"]

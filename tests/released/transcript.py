@@ -89,16 +89,16 @@ def words(line: str) -> tuple[list[str], str]:
 
 
 def split_members(command: list[str], marker: str) -> tuple[list[str], list[str]]:
-    """Splits `COMMAND MARKER MEMBER...` into the command and the JSON members. The marker is |varying or |only."""
+    """Splits `COMMAND MARKER MEMBER...` into the command and the JSON members. The marker is |varying, |only or |without."""
     at = command.index(marker) if marker in command else len(command)
     return command[:at], command[at + 1:]
 
 
-def select(line: str, only: list[str]) -> str:
-    """Reduces a JSON line to the top-level members in `only`. An empty list keeps all members."""
-    if not only or not line.startswith("{"):
+def select(line: str, only: list[str], without: list[str]) -> str:
+    """Reduces a JSON line to the top-level members in `only`, or to all if that is empty, and drops those in `without`."""
+    if not (only or without) or not line.startswith("{"):
         return line
-    members = {key: value for key, value in json.loads(line).items() if key in only}
+    members = {key: value for key, value in json.loads(line).items() if (key in only or not only) and key not in without}
     return json.dumps(members, ensure_ascii=False, separators=(",", ":"))
 
 

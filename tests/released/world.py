@@ -9,6 +9,8 @@ import re
 import shutil
 import socket
 import subprocess
+import tarfile
+import time
 
 import backups
 import bucket
@@ -65,6 +67,7 @@ class World:
         words, stdin = transcript.words(clock.put_in_codes(self.names.put_in(step.line)))
         words, varying = transcript.split_members(words, "|varying")
         words, only = transcript.split_members(words, "|only")
+        words, without = transcript.split_members(words, "|without")
         match step.who:
             case "server":
                 lines = self._serve(*words)
@@ -77,6 +80,11 @@ class World:
                 lines = backups.wait(self.programs, self.folder, words[1:])
             case "bucket":
                 lines = self._bucket(*words)
+            case "archive":
+                lines = self._unpack(*words[1:])
+            case "clock" if words[0] == "wait":
+                lines = []
+                time.sleep(float(words[1]))
             case "clock":
                 lines = [json.dumps({"time": clock.mark()})]
             case "home":
@@ -105,7 +113,7 @@ class World:
         for name in step.name.split():
             name, _, member = name.removesuffix(")").partition("(")
             self.names[name] = _member(lines, member) if member else _named(lines)
-        return [self.names.take_out(transcript.mask(transcript.select(line, only), varying)) for line in lines]
+        return [self.names.take_out(transcript.mask(transcript.select(line, only, without), varying)) for line in lines]
 
     def command(self, who: str, words: list[str]) -> tuple[list[str], dict[str, str]]:
         """Words and environment of a program in somebody's home."""
@@ -128,8 +136,7 @@ class World:
         )
         lines = [line for line in re.split("\r\n" if "--csv" in words else "\n", ran.stdout.decode()) if line and not is_discarded]
         if words[1:] == ["--version"]:
-            # Later versions have another number, and may print details below the first line.
-            lines = [re.sub(r" \d+\.\d+\.\d+$", " 0.1.0", line) for line in lines[:1]]
+            lines = lines[:1]  # The details below the first line depend on the build.
         if ran.returncode:
             codes = _REFUSAL.findall(ran.stderr.decode(errors="replace"))
             lines.append(" ".join(["exit", str(ran.returncode), *codes]))
@@ -183,10 +190,20 @@ class World:
             name = next((word for word in arguments if word != "--recorded-time"), "data")
             self.server = server.Server(self.programs, self.folder, name, self._config)
             if "--recorded-time" in arguments:
-                self.server.environment = clock.environment_at(self.kept_ms, self.folder)
+                self.server.environment = clock.environment_at(self.kept_ms, self.programs, self.folder)
         {"start": self.server.start, "stop": self.server.stop_cleanly}[action]()
         self.address = ""
         self.names["address"] = self.server.address
+        return []
+
+    def _unpack(self, archive: str) -> list[str]:
+        """Replaces all data directories and homes with those of the archive."""
+        assert not self.server.is_running(), "stop the server before you unpack an archive"
+        for path in self.folder.iterdir():
+            if path.is_dir():
+                shutil.rmtree(path)
+        with tarfile.open(archive) as tar:
+            tar.extractall(self.folder)
         return []
 
     def _copy(self, source: str, target: str) -> list[str]:
@@ -212,6 +229,10 @@ class World:
         path = self.folder / name
         if action == "mkdir":
             path.mkdir()
+            return []
+        if action == "remove":
+            for folder in list(self.folder.glob(name)):
+                shutil.rmtree(folder)
             return []
         if action == "fill":  # compresses well, and its period does not divide the size of a chunk
             path.write_bytes((bytes(range(251)) * (int(size) // 251 + 1))[: int(size)])
