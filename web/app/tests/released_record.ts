@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Server } from '../../sdk/tests/server.js';
 import { dumpStorage } from './browser_storage.js';
+import { photo } from './media_files.js';
 import { laptop, openBrowser, until, Visitor } from './people.js';
 
 const archive = process.argv[2];
@@ -34,15 +35,21 @@ try {
   server.chasqui('tablet', 'dnd', 'on');
   server.chasqui('tablet', 'privacy', '--adds', 'contacts');
   await ana.page.locator('.paused', { hasText: 'Do not disturb' }).waitFor();
-  await ana.click('Settings');
-  await ana.page.getByRole('dialog').waitFor();
   await ana.openSettings('privacy');
   await until(async () => (await ana.page.getByLabel('Who can add me to groups').inputValue()) === 'contacts');
+  await ana.openSettings('storage');
+  await ana.page.getByLabel('Data saver').check();
   await ana.click('Close');
 
   // A nickname is an account setting, which the browser stores too.
   server.chasqui('tablet', 'nickname', 'beto', 'Uncle Beto');
   await ana.page.locator('nav .row-title', { hasText: 'Uncle Beto' }).waitFor();
+
+  // The page caches a photo that it has sent.
+  const hills = { name: 'hills.jpg', mimeType: 'image/jpeg', buffer: photo() };
+  await ana.page.locator('input[type=file]').setInputFiles(hills);
+  await ana.write('the hills');
+  await ana.seesTick('the hills', 'accepted');
 
   await server.kill();
   await ana.page.locator('nav .row-title').click({ button: 'right' });
@@ -53,7 +60,7 @@ try {
   }
   await ana.choose('withdrawn before the upgrade', 'Don’t send');
   await ana.confirm('Don’t send');
-  await ana.page.getByText('The message was not sent.').waitFor();
+  await ana.page.getByText('Message discarded.').waitFor();
   await ana.choose('a typo', 'Edit');
   await ana.field.fill('unsent text');
   await ana.click('Save');

@@ -8,7 +8,8 @@ import { fileURLToPath } from 'node:url';
 
 import { Server } from '../../sdk/tests/server.js';
 import { restoreStorage } from './browser_storage.js';
-import { laptop, openBrowser, Visitor } from './people.js';
+import { hasWidth } from './media_chat.js';
+import { laptop, openBrowser, until, Visitor } from './people.js';
 
 const released = fileURLToPath(new URL('../../../tests/released/', import.meta.url));
 const archiveOf = (format: string): string => join(released, format, 'browser.tar.xz');
@@ -51,6 +52,12 @@ for (const format of formats) {
       await ana.confirm('Don’t send');
       await ana.page.getByText('Message discarded.').waitFor();
     }
+    if (Number(format) >= 18) {
+      await until(() => hasWidth(ana.page.locator('.picture img:not(.is-preview)'), 480));
+      await ana.openSettings('storage');
+      assert.ok(await ana.page.getByLabel('Data saver').isChecked());
+      await ana.click('Close');
+    }
     // Before format 16, the database has no search index.
     await ana.page.getByRole('searchbox').fill('the bea');
     await ana.page.locator('.found .row-last', { hasText: 'at the beach' }).waitFor();
@@ -63,19 +70,20 @@ for (const format of formats) {
     await page.locator('.bubble', { hasText: 'unsent file' }).locator('.tick.is-accepted').waitFor();
     server.chasqui('beto', 'send', 'ana', 'both arrived');
     await page.locator('.bubble', { hasText: 'both arrived' }).waitFor();
-    const history = server.chasqui('beto', 'history', 'ana', '--after', '6', '--json').trim().split('\n');
+    const last = Number(format) >= 18 ? 7 : 6; // the number of the last recorded event
+    const history = server.chasqui('beto', 'history', 'ana', '--after', String(last), '--json').trim().split('\n');
     const texts = history
       .map((line) => JSON.parse(line) as { text: string | null; caption?: string })
       .map(({ text, caption }) => text ?? caption);
     assert.deepEqual(texts, ['unsent text', 'unsent file', 'both arrived']);
-    server.chasqui('beto', 'save', 'ana', '8', '--out', server.folder);
+    server.chasqui('beto', 'save', 'ana', String(last + 2), '--out', server.folder);
     assert.equal(readFileSync(server.store('queued.txt'), 'utf8'), 'stored in the browser');
     if (Number(format) < 9) return;
 
     // Since format 9, the storage also has chat settings, of which the pin is unconfirmed, and a draft's attachment.
     await page.getByRole('button', { name: 'Send', exact: true }).click();
     await page.locator('.bubble', { hasText: 'a draft' }).locator('.tick.is-accepted').waitFor();
-    server.chasqui('beto', 'save', 'ana', '10', '--out', server.folder);
+    server.chasqui('beto', 'save', 'ana', String(last + 4), '--out', server.folder);
     assert.equal(readFileSync(server.store('draft.txt'), 'utf8'), 'attached to a draft');
     server.chasqui('laptop', 'login', 'ana', '--password-file', server.store('password'));
     const { settings } = JSON.parse(server.chasqui('laptop', 'chats', '--json')) as {
