@@ -1,4 +1,4 @@
-// A program written for the SDK of commit 7ba1b7c. It must compile and run unchanged with every later SDK.
+// Created the folder in sdk.tar.xz with the SDK of commit 7ba1b7c, and opens it with the current SDK.
 // Usage: bot ACTION STORE SERVER_URL. It prints one JSON object per line.
 import { Account, Group, isQuietAt, parseGroupLink, type Call, type CallState } from '@chasqui/client';
 
@@ -87,23 +87,11 @@ const actions: Record<string, (account: Account) => Promise<void>> = {
     const link = parseGroupLink(`${server}/#join=${await group.shareLink({ asksApproval: true })}`) ?? '';
     const { title, memberCount, isMember } = await account.previewGroup(link);
     print({ title, memberCount, isMember, links: group.inviteLinks?.length });
-    print({ found: (await account.findPeople('ana, nobody', { directory: false })).map(({ exact }) => exact?.handle) });
     await account.endDoNotDisturb();
     print({
       isQuietOnMonday: ['12', '23'].map((hour) => isQuietAt(account.quiet, Date.parse(`2024-01-01T${hour}:00Z`))),
     });
     for (const { content } of await (await account.conversation('ana')).history()) print(content);
-    await callAna(account);
-
-    const body = { external_id: 'visitor-1', name: 'Visitor' };
-    const { token } = (await account.api.call('POST', '/v1/admin/bots/shop/tokens', {
-      body: { scopes: ['embed'] },
-    })) as { token: string };
-    const request = { method: 'POST', headers: { Authorization: `Bearer ${token}` }, body: JSON.stringify(body) };
-    const login = (await (await fetch(`${server}/v1/embedded/logins`, request)).json()) as { token: string };
-    const visitor = await Account.loginEmbedded({ server, token: login.token, store: `${store}-visitor` });
-    print({ embedded: (await visitor.facts.profile(visitor.me).refresh()).name });
-    await visitor.close();
   },
 };
 

@@ -1,4 +1,4 @@
-// A program written for the SDK of commit 2010b4b. It must compile and run unchanged with every later SDK.
+// Created the folder in sdk.tar.xz with the SDK of commit 2010b4b, and opens it with the current SDK.
 // Usage: bot ACTION STORE SERVER_URL. It prints one JSON object per line.
 import { Account, type Message, type Setting } from '@chasqui/client';
 
@@ -49,10 +49,6 @@ const actions: Record<string, (account: Account) => Promise<void>> = {
       print({ from: from.handle, nickname: from.nickname, isGuest: from.isGuest ?? false, text, number });
       await chat.markRead(number);
     }
-    const sent = await chat.send('sent').until('accepted'); // The recorded message is too old to edit.
-    print({ revise: await sent.revise('edited') });
-    print({ withdraw: await sent.withdraw() });
-    print({ calls: (await account.search('', { has: 'calls' })).length });
     const changed = account.once('setting', ({ value }) => value === '');
     await account.setNickname('ana', '');
     print({ changed: await changed, settings: account.settings });

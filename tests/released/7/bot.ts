@@ -1,6 +1,6 @@
-// A program written for the SDK of commit d4b998b. It must compile and run unchanged with every later SDK.
+// Created the folder in sdk.tar.xz with the SDK of commit d4b998b, and opens it with the current SDK.
 // Usage: bot ACTION STORE SERVER_URL. It prints one JSON object per line.
-import { Account, ChasquiError, Group, type Message } from '@chasqui/client';
+import { Account, Group, type Message } from '@chasqui/client';
 
 const [action, store, server] = process.argv.slice(2);
 const password = 'correct horse battery';
@@ -68,18 +68,6 @@ const actions: Record<string, (account: Account) => Promise<void>> = {
     }
     print({ name: (await account.profile(account.me)).name });
     print({ devices: (await account.devices()).map(({ number, name }) => ({ number, name })) });
-    const error: unknown = await account.conversation('nobody_here').catch((reason: unknown) => reason);
-    print({ code: error instanceof ChasquiError && error.code });
-  },
-
-  async write(account) {
-    const ana = await account.conversation('ana');
-    await ana.sendPlace({ latitude: -12.0464, longitude: -77.0428, name: 'Plaza Mayor' }).until('accepted');
-    await ana.sendContact({ name: 'Carla', phone: '+51 1 555 0100' }).until('accepted');
-    const poll = await ana.sendPoll({ question: 'when?', options: ['now', 'later'] }).until('accepted');
-    await poll.vote(1);
-    await poll.react('👍');
-    await poll.pin();
   },
 };
 

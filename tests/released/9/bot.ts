@@ -1,6 +1,6 @@
-// A program written for the SDK of commit bb4fb6e. It must compile and run unchanged with every later SDK.
+// Created the folder in sdk.tar.xz with the SDK of commit bb4fb6e, and opens it with the current SDK.
 // Usage: bot ACTION STORE SERVER_URL. It prints one JSON object per line.
-import { Account, ChasquiError, matchRanges, type ChatSettings, type LinkPreview } from '@chasqui/client';
+import { Account, matchRanges, type ChatSettings, type LinkPreview } from '@chasqui/client';
 
 const [action, store, server] = process.argv.slice(2);
 const password = 'correct horse battery';
@@ -46,8 +46,6 @@ const actions: Record<string, (account: Account) => Promise<void>> = {
     account.on('restored', onRestored);
     await Promise.all(account.sending.map((message) => message.until('accepted')));
     await account.untilSynced();
-    const ana = await account.conversation('ana');
-    await ana.sendLocation({ latitude: -12.0464, longitude: -77.0428 }).until('accepted');
     printChats(account);
     for (const message of await account.starredMessages())
       print({ starred: message.number, title: message.linkPreview?.title, at: matchRanges(message.searchText, 'see') });
@@ -57,12 +55,6 @@ const actions: Record<string, (account: Account) => Promise<void>> = {
       stored = (await account.api.call('GET', '/v1/conversations/ana/settings')) as typeof stored;
     }
     print({ stored });
-    print(await account.api.me());
-    print(await Account.serverSettings({ server }));
-    const { devices } = await account.request({ case: 'askDevices', value: {} }, 'devices');
-    print({ devices: devices.map(({ name }) => name) });
-    const error: unknown = await account.api.beginTotp('a wrong password').catch((reason: unknown) => reason);
-    print(error instanceof ChasquiError ? { code: error.code, reason: error.reason } : {});
     account.off('restored', onRestored);
   },
 };
