@@ -130,5 +130,6 @@ def _settled(frame: frames.Frame) -> dict[str, Any]:
     said = frames.decode(frame)
     if frame.kind == "hello":
         said["hello"].get("sync", {}).pop("entries", None)
+        said["hello"]["time_ms"] = bool(said["hello"].get("time_ms"))  # An unconfirmed clock continues from the stored time.
         said["hello"]["server"] = bool(said["hello"].get("server"))
     return said
