@@ -58,6 +58,10 @@ class ObjectStore:
     def wait_for_moves(self) -> None:
         wait_for("no data directory holds an attachment", lambda: all(path.suffix for path in self._folder.glob("*/files/*/*")), MOVE_S_MAX)
 
+    def wait_for_migration(self) -> None:
+        """Before format 18, each node kept a marker file for each moved attachment."""
+        wait_for("no data directory holds a marker", lambda: not any(self._folder.glob("*/files/*/*.moved")), MOVE_S_MAX)
+
     def save(self) -> None:
         """Copies all objects to the folder that an archive includes."""
         for bucket in BUCKETS:

@@ -154,7 +154,7 @@ class World:
             return ["in the bucket" if store.holds(self.folder / name) else "not in the bucket"]
         if action == "compare":
             return store.compare()
-        {"start": store.start, "wait": store.wait_for_moves, "save": store.save}[action]()
+        {"start": store.start, "wait": store.wait_for_moves, "migrate": store.wait_for_migration, "save": store.save}[action]()
         return []
 
     def _talk(self, one: str, other: str, lines: list[str]) -> list[str]:
