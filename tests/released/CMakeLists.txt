@@ -2,7 +2,7 @@
 # at, and how a new one is made, say `check` and `make`.
 chasqui_wanted(wanted released release)
 if(wanted)
-  chasqui_needs(chasquid chasqui)
+  chasqui_needs(chasquid chasqui shifted_clock)
   foreach(case usage kept commands killed unfinalized frames cluster restored continued bucket recovered)
     add_test(NAME released.${case} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check ${CMAKE_BINARY_DIR}/bin ${case}
       WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})

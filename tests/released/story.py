@@ -1,6 +1,6 @@
 """The steps that only a story can use, because they prepare an archive and cannot be repeated with the same result.
 
-archive$ unpack PATH FOLDER[:NEW_NAME]...
+archive$ continue PATH FOLDER[:NEW_NAME]...
     Continues from these folders of an earlier archive, and takes over its names.
 load$ HOME:CHAT... --kill VICTIM...
     Each home sends numbered lines to its chat, while the victims are killed with -9 in that order. A victim is `server`,
@@ -27,15 +27,15 @@ QUEUE_S = 0.2  # for a line to reach the home's journal, and the log of a leader
 
 class World(world.World):
     def answer(self, step: transcript.Step) -> list[str]:
-        if step.who not in ("archive", "load"):
+        if step.who != "load" and not (step.who == "archive" and step.line.startswith("continue ")):
             return super().answer(step)
         words, _ = transcript.words(self.names.put_in(step.line))
         if step.who == "archive":
-            self._unpack(pathlib.Path(words[1]), words[2:])
+            self._continue_from(pathlib.Path(words[1]), words[2:])
             return []
         return self._kill_under_load(*transcript.split_members(words, "--kill"))
 
-    def _unpack(self, archive: pathlib.Path, folders: list[str]) -> None:
+    def _continue_from(self, archive: pathlib.Path, folders: list[str]) -> None:
         with tempfile.TemporaryDirectory(dir=self.folder) as unpacked:
             kept.unpack(archive, self, pathlib.Path(unpacked))
             for name, _, new_name in (folder.partition(":") for folder in folders):
