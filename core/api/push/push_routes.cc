@@ -75,6 +75,8 @@ Task<> get_push(Call& call, const Empty&, PushStatus& response) {
   response.set_public_key(absl::WebSafeBase64Escape(public_key));
   if (!call.token.has_push()) co_return;
   const state::PushSubscription& push = call.token.push();
+  // A displaced subscription stays stored until its next push is due.
+  if (co_await is_token_taken(call, calling_device(call), push.endpoint())) co_return;
   response.set_is_subscribed(true);
   response.set_previews(push.previews());
   if (push.last_success_ms() != 0) response.set_last_success_ms(push.last_success_ms());

@@ -152,13 +152,18 @@ TEST_F(PushDelivery, a_phones_token_serves_only_the_login_that_has_registered_it
     world.run_for(seconds(5));
     return pushes.size() == 1 ? UserId(pushes[0].user()) : UserId();
   };
+  const auto is_subscribed = [&](const Login& login) {
+    return body<api::PushStatus>(call(world, &login, get_push, "")).is_subscribed();
+  };
   subscribe(beto, "00ff");
   subscribe(carla, "00FF");
+  EXPECT_FALSE(is_subscribed(beto)) << "no push has been attempted yet, but he will get none";
+  EXPECT_TRUE(is_subscribed(carla));
   subscribe(beto, "00ff");  // His subscription is unchanged, and must take the token back all the same.
   EXPECT_EQ(notified(), beto.user);
   subscribe(carla, "00ff");
   EXPECT_EQ(notified(), carla.user);
-  EXPECT_FALSE(body<api::PushStatus>(call(world, &beto, get_push, "")).is_subscribed());
+  EXPECT_FALSE(is_subscribed(beto));
 }
 
 TEST_F(PushDelivery, a_conversation_whose_shard_is_down_waits_without_blocking_the_others) {
