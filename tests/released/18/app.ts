@@ -1,4 +1,5 @@
-// A React Native app on SQLite, written for the SDK of version 0.4.0. It must compile and run unchanged with every later SDK.
+// A React Native app on SQLite, written for the SDK of version 0.4.0. It must compile and run unchanged with every
+// later SDK.
 // Usage: node --conditions=react-native app ACTION FOLDER SERVER_URL. It prints one JSON object per line.
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
