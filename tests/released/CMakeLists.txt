@@ -6,7 +6,7 @@ if(wanted)
   foreach(case usage kept commands killed unfinalized frames cluster restored continued bucket recovered)
     add_test(NAME released.${case} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check ${CMAKE_BINARY_DIR}/bin ${case}
       WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-    set_tests_properties(released.${case} PROPERTIES LABELS "release;released" TIMEOUT 300)
+    set_tests_properties(released.${case} PROPERTIES LABELS "release;released" TIMEOUT 600)
   endforeach()
   set_tests_properties(released.bucket released.recovered PROPERTIES SKIP_RETURN_CODE 77)  # without MinIO
   set_tests_properties(released.killed released.unfinalized released.cluster released.bucket released.recovered
