@@ -6,7 +6,7 @@
 //   accepted seq=1
 //
 // A block is its input lines, a line of four dashes, and the expected lines up to the next empty line. Lines that begin
-// with # are comments. With CHASQUI_REWRITE=1 in the environment (./dev check --rewrite) a file is written anew with
+// with # are comments. With CHASQUI_REWRITE=1 in the environment (./dev check --rewrite) a file is rewritten with
 // what really came back: the diff is the review. The only part of core that reads files and the environment, for tests
 // alone.
 #pragma once
